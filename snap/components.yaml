@@ -151,38 +151,34 @@ programs:
   # Since 3.6 it is etcdutl, and not etcdctl any more, that restores a snapshot: recovery, restore and migration need it.
   etcd:
     version: 3.6.16
-    files: [etcd, etcdctl, etcdutl]
+    files: &etcdFiles [etcd, etcdctl, etcdutl]
     probe: [--version]
-    sources: [release, debian, go]
-    release:
+    sources: [release, go]
+    release: &etcdRelease
       url: https://github.com/etcd-io/etcd/releases/download/v{version}/etcd-v{version}-linux-{arch}.tar.gz
       checksum: https://github.com/etcd-io/etcd/releases/download/v{version}/SHA256SUMS
       archivePath: etcd-v{version}-linux-{arch}/{file}
-    debian:
-      suites: [forky, sid]
-      packages: [etcd-server, etcd-client]
-      minimum: 3.5~
-      below: 3.7~
-      path: usr/bin/{file}
-    go: &etcdModule
+    go:
       directory: test/kubernetes/go-etcd
       packages:
         etcd: go.etcd.io/etcd/server/v3
         etcdctl: go.etcd.io/etcd/etcdctl/v3
         etcdutl: go.etcd.io/etcd/etcdutl/v3
 
-  # For tests that compare with etcd 3.6 where the first way above gave an older one.
-  etcd-3.6:
-    version: 3.6.16
-    files: [etcd-3.6/etcd, etcd-3.6/etcdctl, etcd-3.6/etcdutl]
+  etcd-3.5:
+    version: 3.5.30
+    files: *etcdFiles
     optional: true
+    replaces: etcd
     probe: [--version]
-    sources: [release, go]
-    release:
-      url: https://github.com/etcd-io/etcd/releases/download/v{version}/etcd-v{version}-linux-{arch}.tar.gz
-      checksum: https://github.com/etcd-io/etcd/releases/download/v{version}/SHA256SUMS
-      archivePath: etcd-v{version}-linux-{arch}/{file}
-    go: *etcdModule
+    sources: [release, debian]
+    release: *etcdRelease
+    debian:
+      suites: [forky, sid]
+      packages: [etcd-server, etcd-client]
+      minimum: 3.5.26~
+      below: 3.6~
+      path: usr/bin/{file}
 
   # For tests of a datastore in PostgreSQL; users bring their own.
   postgresql:

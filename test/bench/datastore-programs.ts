@@ -38,7 +38,7 @@ const buildDeadlineMs = 20 * 60_000;
 
 /** Returns all programs of the comparison, and builds missing ones from pinned modules. */
 export async function datastorePrograms(report: (line: string) => void): Promise<DatastorePrograms> {
-  const components = await ensureComponents({ also: ["etcd-3.6"], report: () => {} });
+  const components = await ensureComponents({ report: () => {} });
   const signal = new AbortController().signal;
   const cache = createCache({ directory: cacheDirectory(process.env), signal, report });
   const obtain = async (tool: GoTool): Promise<string> => {
@@ -68,5 +68,5 @@ export async function datastorePrograms(report: (line: string) => void): Promise
   const kine = await obtain(tools.kine);
   const benchmark = await obtain(tools.benchmark);
   const load = await obtain(tools.load);
-  return { etcd: join(components.bin, "etcd-3.6", "etcd"), kine, benchmark, load };
+  return { etcd: join(components.bin, "etcd"), kine, benchmark, load };
 }

@@ -1,6 +1,7 @@
 import { copyFile, cp, mkdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
+import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { fillTemplate, type Program, type SourceName } from "./manifest.ts";
 import type { RunCommand } from "./run-command.ts";
 import type { Debian } from "./sources/debian.ts";
@@ -38,17 +39,12 @@ const remedies: { readonly [K in SourceName]: string } = {
 
 export function createPrograms(options: GoBuildOptions, deps: ProgramsDeps): Programs {
   // A build uses all processors, and builds at the same time would compile the packages that they share twice.
-  let builds: Promise<unknown> = Promise.resolve();
-  function afterOthers(program: Program, context: SourceContext): Promise<Obtained> {
-    const mine = builds.then(() => fromGo(program, context, options, deps));
-    builds = mine.catch(() => undefined);
-    return mine;
-  }
+  const builds = createExclusive();
 
   const sources: { readonly [K in SourceName]: (program: Program, context: SourceContext) => Promise<Obtained> } = {
     release: (program, context) => fromRelease(program, context, deps),
     debian: (program, context) => fromDebian(program, context, deps),
-    go: afterOthers,
+    go: (program, context) => fromGo(program, context, options, { ...deps, builds }),
   };
 
   return {

@@ -4,7 +4,7 @@ import { createNode } from "../node.ts";
 import { stage } from "../stage.ts";
 
 /** Longer than the work takes when the programs of Kubernetes are in the cache. */
-const warmMs = 30_000;
+const warmMs = 10_000;
 /** Processor time for building Kubernetes where its releases cannot be downloaded. */
 const buildMinutes = 15;
 

@@ -1,6 +1,8 @@
 import { cp, mkdir, readFile, statfs, symlink, writeFile } from "node:fs/promises";
+import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import type { Exclusive } from "@k8sd/lib/exclusive.ts";
 import { fillTemplate, type GoModule, type Libraries, type Program } from "../manifest.ts";
 import type { RunCommand } from "../run-command.ts";
 import type { Debian } from "./debian.ts";
@@ -13,6 +15,13 @@ export interface GoBuildOptions {
   readonly neededBytes: number;
 }
 
+interface GoBuildDeps {
+  readonly run: RunCommand;
+  readonly debian: () => Promise<Debian>;
+  /** Runs the compilers of a program after those of the others. */
+  readonly builds: Exclusive;
+}
+
 /** Measured: 1.3 GB of modules and 3.5 GB of compiled packages, besides the linker's temporary files. */
 export const goBuildBytes = 6 * 1024 ** 3;
 
@@ -21,6 +30,8 @@ const buildDeadlineMs = 40 * 60_000;
 /** Downloads modules. */
 const prepareDeadlineMs = 10 * 60_000;
 const shortDeadlineMs = 30_000;
+/** Arguments of `nice`, so that interactive programs are not slowed down. */
+const lowPriority = ["-n", "19"];
 const heartbeatMs = 20_000;
 
 /** Builds a program from the modules that a go.sum in this repository pins. */
@@ -28,7 +39,7 @@ export async function fromGo(
   program: Program,
   context: SourceContext,
   options: GoBuildOptions,
-  deps: { readonly run: RunCommand; readonly debian: () => Promise<Debian> },
+  deps: GoBuildDeps,
 ): Promise<Obtained> {
   const go = program.go;
   if (go === undefined) throw new AppError("internal", `cannot build ${program.name}: no Go module is described`);
@@ -37,37 +48,53 @@ export async function fromGo(
   await checkSpace([settings.GOCACHE, settings.GOMODCACHE, context.tree], options.neededBytes);
 
   const cgo = go.libraries === undefined ? { CGO_ENABLED: "0" } : await withLibraries(go.libraries, context, deps);
-
-  const started = Date.now();
-  let compiled = 0;
-  const seconds = (): number => Math.round((Date.now() - started) / 1000);
+  const command = { cwd: directory, signal: context.signal };
+  const targets = goTargets(program, go);
   const { name } = program;
-  context.report(
-    `${name}: building ${go.version} from Go modules with ${settings.GOVERSION}; the first time takes minutes`,
-  );
-  const heartbeat = setInterval(() => {
-    context.report(`${name}: still building after ${seconds()} s, ${compiled} packages compiled`);
-  }, heartbeatMs);
+
+  context.report(`${name}: getting the Go modules of ${go.version}`);
+  const listed = await deps.run({
+    ...command,
+    program: "nice",
+    args: [
+      ...lowPriority,
+      "go",
+      "list",
+      "-deps",
+      "-buildvcs=false",
+      ...tagArguments(go),
+      ...targets.map(({ target }) => target),
+    ],
+    env: { ...goEnvironment, ...cgo, ...parallelDownloads },
+    deadlineMs: prepareDeadlineMs,
+  });
+  const packages = listed.trim().split("\n").length;
+
   const bin = join(context.tree, "bin");
-  try {
-    for (const { output, target } of goTargets(program, go)) {
+  await deps.builds.run("go", context.signal, async () => {
+    const started = Date.now();
+    let compiled = 0;
+    context.report(`${name}: building ${go.version} with ${settings.GOVERSION}; the first time takes minutes`);
+    using _heartbeat = setInterval(() => {
+      const seconds = Math.round((Date.now() - started) / 1000);
+      context.report(
+        `${name}: still building after ${seconds} s, ${compiled} of at most ${packages} packages compiled`,
+      );
+    }, heartbeatMs);
+    for (const { output, target } of targets) {
       await mkdir(dirname(join(bin, output)), { recursive: true });
       await deps.run({
-        // A low priority, so that interactive programs are not slowed down.
+        ...command,
         program: "nice",
-        args: ["-n", "10", "go", ...buildArguments(go, join(bin, output), target)],
-        cwd: directory,
-        env: { ...goEnvironment, ...cgo },
-        signal: context.signal,
+        args: [...lowPriority, "go", ...buildArguments(go, join(bin, output), target)],
+        env: { ...goEnvironment, ...cgo, ...collectorSettings(process.availableMemory(), availableParallelism()) },
         deadlineMs: buildDeadlineMs,
         onLine: (line) => {
           if (!line.startsWith("go: ")) compiled += 1;
         },
       });
     }
-  } finally {
-    clearInterval(heartbeat);
-  }
+  });
   if (go.multiCall !== undefined) for (const file of program.files) await symlink(go.multiCall, join(bin, file));
   return { version: go.version, detail: `${settings.GOVERSION}, ${go.directory}` };
 }
@@ -126,16 +153,31 @@ function goTargets(program: Program, go: GoModule): readonly GoTarget[] {
 /** Ignores the user's flags and workspace, and prevents the download of another toolchain. */
 export const goEnvironment = { GOTOOLCHAIN: "local", GOFLAGS: "-mod=readonly", GOWORK: "off" };
 
+/** Go downloads as many modules at once as it has processors. */
+const parallelDownloads = { GOMAXPROCS: "8" };
+
+/**
+ * Go's compiler spends a quarter of its time collecting garbage. Where each of its processes can have some gigabytes, it collects
+ * only at that limit. A lower limit would keep the linker of Kubernetes collecting all the time.
+ */
+export function collectorSettings(freeBytes: number, processors: number): Readonly<Record<string, string>> {
+  const gibibytes = 3;
+  // The `go` command itself is one more process.
+  const hasRoom = freeBytes >= (processors + 1) * gibibytes * 1024 ** 3;
+  return hasRoom ? { GOGC: "off", GOMEMLIMIT: `${gibibytes}GiB` } : {};
+}
+
+const tagArguments = ({ tags }: GoModule): readonly string[] => (tags === undefined ? [] : ["-tags", tags.join(",")]);
+
 export function buildArguments(go: GoModule, output: string, target: string): readonly string[] {
   const variables = Object.entries(go.variables).map(
     ([name, value]) => `-X ${name}=${fillTemplate(value, { version: go.version })}`,
   );
   // Programs with C libraries contain them all, so that they run with any C library.
   const linker = ["-s", "-w", ...(go.libraries === undefined ? [] : ["-extldflags=-static"]), ...variables].join(" ");
-  const tags = go.tags === undefined ? [] : ["-tags", go.tags.join(",")];
   // Saves a quarter of the compiler's time. The linker would leave out the debugging information anyway.
   const compiler = go.libraries === undefined ? ["-gcflags", "all=-dwarf=false"] : [];
-  const flags = ["-v", "-trimpath", "-buildvcs=false", ...tags, ...compiler, "-ldflags", linker];
+  const flags = ["-v", "-trimpath", "-buildvcs=false", ...tagArguments(go), ...compiler, "-ldflags", linker];
   return ["build", ...flags, "-o", output, target];
 }
 

@@ -71,8 +71,8 @@ describe("ensureComponents", () => {
     const from = join(directory.path, "folder");
     await fillFolder(from);
     const options = { from, cache: join(directory.path, "cache"), report: () => undefined };
-    const { bin } = await ensureComponents({ ...options, also: ["etcd-3.6"] });
-    expect(await readFile(join(bin, "etcd-3.6", "etcd"), "utf8")).toContain("echo etcd 9.9");
+    const { bin } = await ensureComponents({ ...options, also: ["coredns"] });
+    expect(await readFile(join(bin, "features", "coredns"), "utf8")).toContain("echo coredns 9.9");
     await expect(ensureComponents({ ...options, also: ["etcd-2"] })).rejects.toThrow("cannot get etcd-2");
   });
 

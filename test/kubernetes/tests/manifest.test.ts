@@ -69,8 +69,24 @@ describe("snap/components.yaml", () => {
     const { programs } = await readManifest(file);
     const { go } = programs.find((program) => program.name === name) ?? {};
     const required = await readFile(join(repository, go?.directory ?? "", "go.mod"), "utf8");
-    expect(required).toMatch(new RegExp(`[\\t ]${module} v${go?.version}\\n`));
+    expect(required).toMatch(new RegExp(`[\\t ]${module} v${go?.version}( // indirect)?\\n`));
   });
+
+  it.each(["go-features", "go-metrics-server", "go-traefik"])(
+    "lets %s use the compiled packages of Kubernetes",
+    async (directory) => {
+      const required = async (name: string) => {
+        const [text = ""] = (await readFile(join(repository, "test/kubernetes", name, "go.mod"), "utf8")).split(
+          "exclude (",
+        );
+        return new Map([...text.matchAll(/^\t(\S+) (v\S+)/gm)].map(([, module, version]) => [module, version]));
+      };
+      const kubernetes = await required("go");
+      const shared = [...(await required(directory))].filter(([module]) => kubernetes.has(module));
+      expect(shared.length).toBeGreaterThan(50);
+      expect(shared).toEqual(shared.map(([module]) => [module, kubernetes.get(module)]));
+    },
+  );
 
   it("has the versions of the types that their go.mod pins", async () => {
     const { directory, modules } = (await readManifest(file)).typeDefinitions;

@@ -1,10 +1,11 @@
 import { mkdir, readdir, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { describe, expect, it } from "vitest";
 import type { HostLayer, Program } from "../manifest.ts";
 import { type Command, runCommand } from "../run-command.ts";
 import { aptConfiguration, type Debian, sourcesFile } from "../sources/debian.ts";
-import { atLeast, buildArguments, fromGo } from "../sources/go-build.ts";
+import { atLeast, buildArguments, collectorSettings, fromGo } from "../sources/go-build.ts";
 import { hostLayerFromDebian } from "../sources/host-layer.ts";
 import { readTypeDefinitions } from "../sources/type-definitions.ts";
 import { aContext, aProgram, temporaryDirectory, writeScript } from "./support.ts";
@@ -97,12 +98,15 @@ describe("fromGo", () => {
   };
   const program: Program = aProgram({ files: ["one", "two"], sources: ["go"], go });
 
+  const builds = createExclusive();
+
   /** Simulates Go in this version, and "builds" an empty file. */
   function fakeGo(version: string, calls: Command[]): (command: Command) => Promise<string> {
     return async (command) => {
       calls.push(command);
       const settings = { GOVERSION: version, GOCACHE: "/tmp", GOMODCACHE: "/tmp" };
       if (command.args.includes("env")) return JSON.stringify(settings);
+      if (command.args.includes("list")) return "fmt\nm\n";
       const output = command.args[command.args.indexOf("-o") + 1];
       await writeFile(output ?? "", "");
       return "";
@@ -120,16 +124,21 @@ describe("fromGo", () => {
     const calls: Command[] = [];
     const options = { repository: directory.path, neededBytes: 1 };
     const context = await aContext(directory.path);
-    await fromGo(program, context, options, { run: fakeGo("go1.26.8", calls), debian: noDebian });
+    await fromGo(program, context, options, { run: fakeGo("go1.26.8", calls), debian: noDebian, builds });
     expect(await readlink(join(context.tree, "bin", "one"))).toBe("all");
     expect(await readlink(join(context.tree, "bin", "two"))).toBe("all");
-    expect(calls.at(-1)?.env).toEqual({
+    expect(calls.at(-1)?.env).toMatchObject({
       GOTOOLCHAIN: "local",
       GOFLAGS: "-mod=readonly",
       GOWORK: "off",
       CGO_ENABLED: "0",
     });
     expect(buildArguments(go, "/out", ".")).toContain("-s -w -X a/b.version=v1.2.3");
+  });
+
+  it("spares the compiler's garbage collection only where all of its processes have room", () => {
+    expect(collectorSettings(16 * 1024 ** 3, 2)).toEqual({ GOGC: "off", GOMEMLIMIT: "3GiB" });
+    expect(collectorSettings(16 * 1024 ** 3, 8)).toEqual({});
   });
 
   it("prepares a copy of the module, and leaves the repository as it is", async () => {
@@ -147,6 +156,7 @@ describe("fromGo", () => {
       {
         run: (command) => (command.program === "sh" ? runCommand(command) : run(command)),
         debian: noDebian,
+        builds,
       },
     );
     expect(await readdir(calls.at(-1)?.cwd ?? "")).toContain("added");
@@ -162,9 +172,9 @@ describe("fromGo", () => {
     const calls: Command[] = [];
     const options = { repository: directory.path, neededBytes };
     const context = await aContext(directory.path);
-    await expect(fromGo(program, context, options, { run: fakeGo(version, calls), debian: noDebian })).rejects.toThrow(
-      message,
-    );
+    await expect(
+      fromGo(program, context, options, { run: fakeGo(version, calls), debian: noDebian, builds }),
+    ).rejects.toThrow(message);
     expect(calls).toHaveLength(1);
   });
 
@@ -185,7 +195,7 @@ describe("fromGo", () => {
       { ...program, go: { ...go, libraries, tags: ["tool", "netgo"] } },
       context,
       { repository: directory.path, neededBytes: 1 },
-      { run: fakeGo("go1.26.8", calls), debian: async () => debian },
+      { run: fakeGo("go1.26.8", calls), debian: async () => debian, builds },
     );
     const { args = [], env = {} } = calls.at(-1) ?? {};
     expect(args).toContain("tool,netgo");

@@ -63,7 +63,7 @@ export async function createReleaseHost({
 
 /** The programs of this repository with upstream programs of earlier releases. */
 export async function stageEarlierPrograms(staged: Staged): Promise<Staged> {
-  const also = ["kubernetes-1.36", "containerd-2.1"];
+  const also = ["kubernetes-1.36", "containerd-2.1", "etcd-3.5"];
   const { root } = await ensureComponents({ also, report: (line) => console.error(line) });
   const snap = join(repository, "dist", "snap-earlier");
   await stageSnap({ out: snap, components: root });

@@ -4,10 +4,9 @@ import { databaseArgs, type Postgres, startPostgres } from "./support/postgres.t
 import { etcdPrograms } from "./support/servers.ts";
 
 const newest = async () => (await etcdPrograms()).etcdctl;
-/** Version 3.5 if it comes from Debian. */
-const installed = async () => (await etcdPrograms()).etcdctlOfNodes;
+const earlier = async () => (await etcdPrograms("etcd-3.5")).etcdctl;
 
-etcdctlTests("etcdctl of the test hosts", installed);
+etcdctlTests("etcdctl 3.5", earlier);
 
 describe("PostgreSQL backend", () => {
   let postgres: Postgres;
@@ -18,5 +17,5 @@ describe("PostgreSQL backend", () => {
   const args = async (folder: string) => databaseArgs(folder, await postgres.database());
 
   etcdctlTests("etcdctl 3.6", newest, args);
-  etcdctlTests("etcdctl of the test hosts", installed, args);
+  etcdctlTests("etcdctl 3.5", earlier, args);
 });

@@ -10,13 +10,13 @@ import { createRun } from "../../src/host/run.ts";
 
 /** etcd 3.6 moved the restore to etcdutl; both versions must work. */
 describe.each([
-  ["that nodes have", ""],
-  ["3.6", "etcd-3.6"],
-])("restoreEtcd with etcd %s", (_, folder) => {
+  ["3.5", ["etcd-3.5"]],
+  ["3.6", []],
+])("restoreEtcd with etcd %s", (_, also) => {
   let bin: string;
   beforeAll(async () => {
-    const components = await ensureComponents({ also: ["etcd-3.6"], report: (line) => console.error(line) });
-    bin = join(components.bin, folder);
+    const components = await ensureComponents({ also, report: (line) => console.error(line) });
+    bin = components.bin;
   });
 
   test("creates a new member with a higher revision, and compacts the older ones", {

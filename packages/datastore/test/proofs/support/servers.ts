@@ -62,16 +62,8 @@ export async function startEtcd(
   }
 }
 
-/** Returns the paths of etcd 3.6, its etcdctl, and the etcdctl of the test hosts. */
-export async function etcdPrograms(): Promise<{
-  readonly etcd: string;
-  readonly etcdctl: string;
-  readonly etcdctlOfNodes: string;
-}> {
-  const { bin } = await ensureComponents({ also: ["etcd-3.6"], report: (line) => console.error(line) });
-  return {
-    etcd: join(bin, "etcd-3.6", "etcd"),
-    etcdctl: join(bin, "etcd-3.6", "etcdctl"),
-    etcdctlOfNodes: join(bin, "etcdctl"),
-  };
+/** Returns the paths of etcd and etcdctl. @param also `etcd-3.5` for that version */
+export async function etcdPrograms(...also: string[]): Promise<{ readonly etcd: string; readonly etcdctl: string }> {
+  const { bin } = await ensureComponents({ also, report: (line) => console.error(line) });
+  return { etcd: join(bin, "etcd"), etcdctl: join(bin, "etcdctl") };
 }
