@@ -116,6 +116,15 @@ describe.skipIf(reason !== undefined)("certificates that live for two minutes", 
       .toBe(0);
   });
 
+  test("come back after somebody deleted them", async () => {
+    await worker.run("sh", "-c", "rm /etc/kubernetes/pki/kubelet.*; systemctl restart k8s-kubelet");
+    await founder.run("rm", "/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/pki/etcd/server.key");
+    const files = () =>
+      founder.tryRun(["ls", "/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/pki/etcd/server.key"]);
+    await expect.poll(files, { interval: 2_000 }).toMatchObject({ exitCode: 0 });
+    await expect.poll(() => kubectl(founder, "exec", "talker", "--", "hostname"), { interval: 2_000 }).toBe("talker\n");
+  });
+
   test("do not keep a cluster from starting that was off past their end", async () => {
     await Promise.all([founder.powerOff(), worker.powerOff()]);
     await sleep(lifetimeMs + 5_000);

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import type { Exclusive } from "@k8sd/lib/exclusive.ts";
+import { readTextIfThere } from "@k8sd/lib/read-file.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeContext } from "../node/context.ts";
 import {
@@ -10,6 +11,7 @@ import {
   filesOfPair,
   type IssuedRow,
   issuedRows,
+  type RenewOptions,
   readPair,
   renewOwn,
   requestsOf,
@@ -20,7 +22,8 @@ import type { LocalNode } from "../node/record.ts";
 import type { IdentityStore } from "../node-db/identity.ts";
 import type { PeerClient } from "../peers/client.ts";
 import type { CertificateRow } from "../pki/certificate-table.ts";
-import { readPrivateKey } from "../pki/keys.ts";
+import { createCsr } from "../pki/csr.ts";
+import { generateKey, privateKeyPem, readPrivateKey } from "../pki/keys.ts";
 import { noNames, readSans, type SubjectAltNames } from "../pki/name-encoding.ts";
 import type { NodeIdentity } from "../pki/node-identity.ts";
 import { matchesKey } from "../pki/verify.ts";
@@ -64,6 +67,8 @@ interface Present extends PresentCertificate {
 const lookMs = 1_000;
 /** How often the files are read, which people may replace. */
 const filesMs = 60_000;
+/** Between the two looks after which a missing file counts as deleted. */
+const missingMs = 10_000;
 /** With a wrong clock, each new certificate would cause the next, and restart kubelet. */
 const distrustMs = 3_600_000;
 /** An administrator replaces certificates of an external CA within this time. */
@@ -80,6 +85,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   /** When a renewal changed nothing, because the clock is wrong. */
   let distrustedAt: number | undefined;
   let written = 0;
+  let missingBefore: readonly IssuedRow[] = [];
   let looked: { readonly names: NodeIdentity; readonly at: number; readonly next: number } | undefined;
 
   async function readOne(node: LocalNode, row: IssuedRow): Promise<Present | undefined> {
@@ -100,15 +106,22 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   async function readPresent(node: LocalNode) {
     const present: Present[] = [];
     const problems: string[] = [];
+    const missing: IssuedRow[] = [];
     for (const row of issuedRows(node)) {
       try {
         const found = await readOne(node, row);
         if (found !== undefined) present.push(found);
+        else if (row.stored.in === "pki") missing.push(row);
       } catch (error) {
         problems.push(`${certificateFile(node, row, "crt")}: ${errorText(error)}`);
       }
     }
-    return { present, problems };
+    problems.push(
+      ...missing.map(
+        (row) => `${certificateFile(node, row, "crt")}: it or its key is missing, until k8sd can issue both again`,
+      ),
+    );
+    return { present, problems, missing };
   }
 
   function isDue(node: LocalNode, { facts, broken }: Present): boolean {
@@ -120,17 +133,11 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   /** @returns certificates whose CA key the cluster does not have */
   async function renewOnControlPlane(node: LocalNode, due: readonly Present[]): Promise<readonly Present[]> {
     if (due.length === 0) return [];
-    const seal = await deps.seal();
-    const secrets = await readClusterSecrets(host.paths, seal);
-    const { files, pki, foreign } = await renewOwn(node, secrets, new Date(now()), {
+    const foreign = await issue(node, {
       rows: due.map(({ row }) => row),
-      lifetimeMs: deps.lifetimeMs,
       // Also names that only a supplied certificate has.
       more: (row) => withoutRemoved(node, due.find((each) => each.row === row)?.facts ?? noNames),
     });
-    for (const file of files) await writeFileAtomic(file);
-    await shareCertificates(host.paths, seal, pki);
-    report(Object.keys(pki));
     return due.filter(({ row }) => foreign.includes(row));
   }
 
@@ -142,9 +149,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   ): Promise<readonly Present[]> {
     if (due.length === 0) return [];
     const rows = due.map(({ row }) => row);
-    const link = await deps.link();
-    if (link === undefined) throw new AppError("unavailable", "cannot ask for certificates: no control plane is known");
-    const { pki } = await link.ask("renewMember", { requests: await requestsOf(node, rows) }, signal);
+    const pki = await askControlPlane(await requestsOf(node, rows), signal);
     const renewed = rows.filter(({ name }) => pki[`${name}-crt`] !== undefined);
     for (const row of renewed) {
       const files = await filesOfPair(
@@ -157,6 +162,47 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
     }
     report(renewed.map(({ name }) => name));
     return due.filter(({ row }) => !renewed.includes(row));
+  }
+
+  /** Issues deleted certificates again, as far as the cluster has the keys of their CAs. */
+  async function replaceDeleted(node: LocalNode, rows: readonly IssuedRow[], signal: AbortSignal): Promise<void> {
+    const at = new Date(now());
+    if (node.spec.role !== "worker") {
+      for (const row of rows) {
+        // A certificate whose key alone is missing may have names of its own.
+        const rest = await readTextIfThere(certificateFile(node, row, "crt"));
+        const names = rest ? withoutRemoved(node, readFacts(rest, row.name)) : noNames;
+        await issue(node, { rows: [row], newKeys: true, more: () => names });
+      }
+      return;
+    }
+    for (const row of rows) {
+      const key = generateKey();
+      const request = createCsr(row.subject(nodeIdentityOf(node)), noNames, key);
+      const certificate = (await askControlPlane({ [row.name]: request }, signal))[`${row.name}-crt`];
+      if (certificate === undefined) continue;
+      const files = await filesOfPair(node, row, { certificate, key: privateKeyPem(key) }, { now: at });
+      for (const file of files) await writeFileAtomic(file);
+      report([row.name]);
+    }
+  }
+
+  async function askControlPlane(requests: Record<string, string>, signal: AbortSignal) {
+    const link = await deps.link();
+    if (link === undefined) throw new AppError("unavailable", "cannot ask for certificates: no control plane is known");
+    return (await link.ask("renewMember", { requests }, signal)).pki;
+  }
+
+  /** @returns certificates whose CA key the cluster does not have */
+  async function issue(node: LocalNode, options: RenewOptions): Promise<readonly IssuedRow[]> {
+    const seal = await deps.seal();
+    const secrets = await readClusterSecrets(host.paths, seal);
+    const { lifetimeMs } = deps;
+    const { files, pki, foreign } = await renewOwn(node, secrets, new Date(now()), { ...options, lifetimeMs });
+    for (const file of files) await writeFileAtomic(file);
+    await shareCertificates(host.paths, seal, pki);
+    report(Object.keys(pki));
+    return foreign;
   }
 
   function report(certificates: readonly string[]): void {
@@ -205,7 +251,19 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   async function look(node: LocalNode, names: NodeIdentity, signal: AbortSignal): Promise<void> {
     const begun = performance.now();
     const writtenBefore = written;
-    const found = await readPresent(node);
+    let found = await readPresent(node);
+    // Only at the second look, because a person or an interrupted operation may be replacing the files.
+    const deleted = found.missing.filter((row) => missingBefore.includes(row));
+    const isNewlyMissing = deleted.length < found.missing.length;
+    if (deleted.length > 0) {
+      // The notice names them after a failure, and the others are renewed all the same.
+      await replaceDeleted(node, deleted, signal).catch((error: unknown) => {
+        signal.throwIfAborted();
+        log.warn({ error: errorText(error) }, "Cannot issue deleted certificates again");
+      });
+      found = await readPresent(node);
+    }
+    missingBefore = found.missing;
     let lasting: readonly CertificateRow[];
     try {
       lasting = await renew(node, found, signal);
@@ -218,7 +276,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
     const renewable = present.filter(({ row }) => !lasting.includes(row));
     const nextOf = ({ facts, authorityStart }: Present): number =>
       authorityStart.getTime() > now() ? authorityStart.getTime() : renewalTime(facts, spreadOf(node)).getTime();
-    const next = Math.min(...renewable.map(nextOf));
+    const next = Math.min(...renewable.map(nextOf), ...(isNewlyMissing ? [now() + missingMs] : []));
     const tookMs = performance.now() - begun;
     if (renewable.some((each) => isDue(node, each) && tookMs < lifetimeOf(each.facts) / 10)) {
       if (!isDistrusted()) distrustedAt = performance.now();

@@ -149,10 +149,12 @@ export async function renewOwn(
       continue;
     }
     const pair = await readPair(node, row);
-    if (pair === undefined) continue;
+    // A deleted certificate comes back with a new key. A kubeconfig has more than these two.
+    if (pair === undefined && !(newKeys && row.stored.in === "pki")) continue;
     const own = row.names(identity, node.spec.role);
     const further = more(row);
-    const key = newKeys ? generateKey() : readPrivateKey(pair.key, certificateFile(node, row, "key"));
+    const key =
+      newKeys || pair === undefined ? generateKey() : readPrivateKey(pair.key, certificateFile(node, row, "key"));
     const leaf = issueCertificate(
       {
         subject: row.subject(identity),

@@ -206,6 +206,20 @@ describe("a control plane", () => {
     expect(notice?.message).toContain(host.paths.kubeconfig.admin);
   });
 
+  test("names deleted certificates and keys, and issues them again at its next look", async () => {
+    const before = await pairOf("apiserver");
+    await rm(certificateFile(node, certificateRow("apiserver"), "crt"));
+    await rm(certificateFile(node, certificateRow("etcd-server"), "key"));
+    const controller = create();
+    await controller.reconcile(signal);
+    expect(notices.all()[0]?.message).toContain("apiserver.crt: it or its key is missing");
+    now += 10_000;
+    await controller.reconcile(signal);
+    expect(await pairOf("apiserver")).toMatchObject({ dns: before.dns, ip: before.ip });
+    expect((await pairOf("etcd-server")).key).toContain("PRIVATE KEY");
+    expect(notices.all()).toEqual([]);
+  });
+
   test("a worker whose clock is wrong renews once, and tells it", async () => {
     const worker = changeNode(node, { role: "worker" });
     let asked = 0;
