@@ -1,112 +1,23 @@
 import { readFile } from "node:fs/promises";
 import type { RequestListener } from "node:http";
-import type { SealKeyState, UpgradeReportResponse } from "@k8sd/api-types";
 import { splitHostPort } from "@k8sd/lib/address.ts";
-import { AppError, isKind } from "@k8sd/lib/app-error.ts";
+import { AppError } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
-import { datastoreKind } from "./components/datastore-kind.ts";
-import type { FailedImports } from "./components/import-images.ts";
-import { encryptionPossible, findWireguardObstacle } from "./components/network/wireguard.ts";
-import { isEncrypted } from "./config/encryption.ts";
-import { tunnelPort } from "./config/tunnel-port.ts";
-import { createAuthorization } from "./controllers/authorized-members.ts";
-import { createMembershipCheck } from "./controllers/check-own-membership.ts";
-import { createClusterConfigMap } from "./controllers/cluster-config-map.ts";
-import { createDatastoreUpkeep } from "./controllers/datastore-upkeep.ts";
-import { createLeaving } from "./controllers/finish-removals.ts";
-import { createAuthorityFollower } from "./controllers/follow-authorities.ts";
-import { createImageFollower } from "./controllers/follow-image-archives.ts";
-import { createLedgerFollower, createMembersPoll } from "./controllers/follow-members.ts";
-import { createSealKeyFollower } from "./controllers/follow-seal-key.ts";
-import { createRefreshHold } from "./controllers/hold-refresh.ts";
-import { createCheckpointCleaner } from "./controllers/kubelet-checkpoints.ts";
-import { createUpgradeLeader } from "./controllers/lead-upgrade.ts";
 import { type Reconciler, runReconciler } from "./controllers/loop.ts";
-import { createNetworkPolicies } from "./controllers/network-policies.ts";
-import { createNodeLabels } from "./controllers/node-labels.ts";
-import { createOwnLabels } from "./controllers/own-labels.ts";
-import { createPodEncryption } from "./controllers/pod-encryption.ts";
-import { createPodFirewall } from "./controllers/pod-firewall.ts";
-import { createPodForwarding } from "./controllers/pod-forwarding.ts";
-import { createPodNetworkCheck } from "./controllers/pod-network/check.ts";
-import { createOtherPodProbes } from "./controllers/pod-network/other-nodes.ts";
-import { createRoutes, readKernelRoutes } from "./controllers/pod-routes.ts";
-import { createApiServers } from "./controllers/proxy-endpoints.ts";
-import { createNodeState } from "./controllers/publish-node-state.ts";
-import { createSampler } from "./controllers/record-samples.ts";
-import type { DeadNodes } from "./controllers/remove-dead-nodes.ts";
-import { createImageKeeper } from "./controllers/repeat-image-import.ts";
-import { createClusterCheck } from "./controllers/report-unready-nodes.ts";
-import { createFeatures } from "./controllers/run-features.ts";
-import type { MemberMesh } from "./controllers/run-mesh.ts";
-import { createRuntimeSocket } from "./controllers/runtime-socket.ts";
-import { createSnapshotsReconciler, type SnapshotsReconcilerDeps } from "./controllers/save-scheduled-snapshots.ts";
-import { createServiceRoutes } from "./controllers/service-routes.ts";
-import { createRequestSigner } from "./controllers/sign-requests.ts";
-import { createJoinTokensSweep } from "./controllers/sweep-join-tokens.ts";
-import { createUpgradeTurn } from "./controllers/take-upgrade-turn.ts";
-import { createTunnelFirewall } from "./controllers/tunnel-firewall.ts";
-import { createOwnAddress, createOwnRecord } from "./controllers/update-own-record.ts";
-import { createUpgradeObject } from "./controllers/upgrade-object.ts";
-import { createClockWatch } from "./controllers/watch-clock.ts";
-import { createDiskWatch } from "./controllers/watch-disk.ts";
-import { createPortWatch } from "./controllers/watch-ports.ts";
-import { createReleases } from "./host/releases.ts";
 import { listenTls, type TlsListener } from "./http/listeners.ts";
-import { createKubeClient } from "./kube/kube-client.ts";
-import { readKubeconfig } from "./kube/kubeconfig.ts";
-import { createLedger } from "./ledger/ledger.ts";
-import { createUpgradeRecords } from "./ledger/upgrade-records.ts";
-import type { createImages } from "./lifecycle/images/images.ts";
-import type { CleanUpMember } from "./lifecycle/remove/clean-up-member.ts";
-import { createReleaseCheck } from "./lifecycle/upgrade/check-release.ts";
-import { keepsFeatures } from "./lifecycle/upgrade/keeps-features.ts";
-import type { createUpgrade } from "./lifecycle/upgrade/upgrade.ts";
-import { contactOf } from "./mesh/contact.ts";
-import type { KnownConfig } from "./node/cluster-config.ts";
-import { type Connections, connectDatastore, createConnections, datastoreOptions } from "./node/connections.ts";
-import type { MemberRuntime, NodeContext } from "./node/context.ts";
-import type { LocalNode } from "./node/record.ts";
-import type { Samples } from "./node-db/samples.ts";
-import { connectToControlPlane } from "./peers/any-control-plane.ts";
-import type { PeerClient } from "./peers/client.ts";
-import type { Roster } from "./peers/roster.ts";
+import { type ControllerDeps, createMemberControllers } from "./member-controllers.ts";
+import { type Connections, createConnections } from "./node/connections.ts";
+import type { MemberRuntime } from "./node/context.ts";
 
 export interface MemberOptions {
   readonly drainTimeoutMs: number;
 }
 
-export interface MemberDeps extends NodeContext {
+export interface MemberDeps extends ControllerDeps {
   readonly handler: RequestListener;
-  readonly roster: Roster;
-  readonly mesh: MemberMesh;
-  readonly config: KnownConfig;
-  /** Addresses of other control planes whose etcd has the same data. */
-  readonly peers: () => readonly string[];
-  readonly removal: {
-    readonly cleanUp: CleanUpMember;
-    readonly orphans: Reconciler;
-    readonly link: () => Promise<PeerClient | undefined>;
-    readonly wasRemoved: () => Promise<void>;
-  };
-  readonly deadNodes: DeadNodes;
-  readonly samples: Pick<Samples, "add">;
-  readonly snapshots: SnapshotsReconcilerDeps["snapshots"];
-  readonly sealKey: { readonly follow: (signal: AbortSignal) => Promise<SealKeyState> };
-  readonly authorities: {
-    readonly onControlPlane: (signal: AbortSignal) => Promise<boolean>;
-    readonly onWorker: (signal: AbortSignal) => Promise<boolean>;
-  };
-  readonly sweepJoinTokens: (signal: AbortSignal) => Promise<unknown>;
-  readonly upgrade: Pick<ReturnType<typeof createUpgrade>, "candidates" | "report">;
-  readonly images: Pick<ReturnType<typeof createImages>, "report">;
-  /** Why this node is not ready; "" when it is. */
-  readonly unready: (signal: AbortSignal) => Promise<string>;
 }
 
 const listenerPeriodMs = 60_000;
-/** How soon a node knows of new images. A worker asks a control plane. */
-const imagesMs = { worker: 10_000, "control-plane": 5_000 };
 
 export interface RunningMember extends MemberRuntime, AsyncDisposable {
   connections(): Connections;
@@ -120,7 +31,7 @@ export interface RunningMember extends MemberRuntime, AsyncDisposable {
  *      └─────────────────┘        └───pause────┘
  */
 export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): RunningMember {
-  const { host, log, roster, mesh } = deps;
+  const { host, log, mesh } = deps;
   let listener: TlsListener | undefined;
   let running:
     | { readonly stop: AbortController; readonly ended: Promise<unknown>; readonly connections: Connections }
@@ -169,189 +80,6 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
     },
   });
 
-  const controlPlaneReconcilers = (input: LocalNode, connections: Connections): readonly Reconciler[] => [
-    createLedgerFollower(input, {
-      roster,
-      datastore: connections.datastore,
-      config: deps.config,
-      seen: mesh.publish,
-    }),
-    createJoinTokensSweep({ sweep: deps.sweepJoinTokens }),
-    createSealKeyFollower(deps.sealKey),
-    createLeaving(input.nodeId, {
-      connections,
-      members: roster.members,
-      cleanUp: deps.removal.cleanUp,
-      now: deps.now,
-    }),
-    deps.removal.orphans,
-    deps.deadNodes.reconciler(input.nodeId),
-    createSnapshotsReconciler(input.nodeId, {
-      snapshots: deps.snapshots,
-      members: roster.members,
-      log: log.child({ module: "snapshot" }),
-      now: deps.now,
-    }),
-    createUpgradeLeader({
-      datastore: connections.datastore,
-      kube: input.kubernetes ? connections.kube : undefined,
-      members: deps.upgrade.candidates,
-      notices: deps.notices,
-      log: log.child({ module: "upgrade" }),
-    }),
-    createOwnAddress(input, { connect: (spec) => connectDatastore(spec), peers: deps.peers }),
-    createOwnRecord(input.nodeId, {
-      datastore: connections.datastore,
-      versions: deps.versions,
-      meshPeer: deps.nodeKey.meshPeer,
-    }),
-    ...(datastoreKind(input.spec.datastore) === "external"
-      ? []
-      : [
-          createDatastoreUpkeep({
-            connect: () => datastoreOptions(input.spec),
-            datastore: connections.datastore,
-            log: log.child({ module: "datastore" }),
-            now: deps.now,
-          }),
-          createDiskWatch(input.spec.datastore.engine === "etcd" ? host.paths.etcd : host.paths.datastore, deps),
-        ]),
-    ...(input.kubernetes
-      ? [
-          createAuthorization(input, { members: roster.members }),
-          createNodeLabels(() => deps.member().node.spec, {
-            kube: connections.kube,
-            members: roster.members,
-            ledger: async () => createLedger(await connections.datastore()),
-          }),
-          createClusterConfigMap({ ...deps, ...connections }),
-          createFeatures({
-            ...{ config: deps.config, now: deps.now, log: log.child({ module: "features" }) },
-            ...{ datastore: connections.datastore, kube: connections.kube, manifests: host.paths.manifests },
-            isTurn: async (signal) => {
-              const upgrade = await createUpgradeRecords(await connections.datastore()).read(signal);
-              return upgrade === undefined || keepsFeatures(upgrade, input.nodeId, isAlive);
-            },
-          }),
-          createUpgradeObject({ ...deps, ...connections }),
-          createRequestSigner({ ...deps, ...connections, node: () => deps.member().node, members: roster.members }),
-          createClusterCheck({ name: input.spec.name, notices: deps.notices, kube: connections.kube }),
-        ]
-      : []),
-  ];
-
-  const workerReconcilers = (input: LocalNode): readonly Reconciler[] => [
-    createMembersPoll(input, {
-      roster,
-      mesh,
-      config: deps.config,
-      nodeKey: deps.nodeKey,
-      now: deps.now,
-    }),
-    ...(input.kubernetes ? [createApiServers(input, { roster, mesh })] : []),
-  ];
-
-  const isAlive = (id: string): boolean => mesh.liveness()?.get(id)?.state === "alive";
-
-  /** The API server as one of the node's programs. */
-  const kubeAs = (program: "kubelet" | "proxy") => async () => {
-    const path = host.paths.kubeconfig[program];
-    const content = await readKubeconfig(path);
-    if (content === undefined) throw new AppError("unavailable", `cannot connect to Kubernetes: ${path} is missing`);
-    return createKubeClient(content);
-  };
-
-  /** What this node and its Pods tell of themselves. */
-  function selfReconcilers({ nodeId, spec: { name, paths, role, network } }: LocalNode): readonly Reconciler[] {
-    let probe: readonly string[] = [];
-    const hasPodNetwork = network.nodePodCidrs.length > 0;
-    const nodeState = createNodeState({
-      name,
-      tellsReadiness: role === "worker",
-      notices: deps.notices,
-      probe: () => probe,
-      encryption: async (signal) =>
-        hasPodNetwork ? ((await findWireguardObstacle(host, signal)) ?? encryptionPossible) : "",
-      kube: kubeAs("kubelet"),
-    });
-    const others = createOtherPodProbes(nodeId, {
-      members: roster.members,
-      isAlive,
-      kube: kubeAs("proxy"),
-    });
-    const publish = (addresses: readonly string[]): void => {
-      probe = addresses;
-    };
-    const check = createPodNetworkCheck(() => deps.member().node.spec, { ...deps, others, publish });
-    return [
-      createOwnLabels({ name, paths, kube: kubeAs("kubelet"), versions: deps.versions }),
-      nodeState,
-      createRuntimeSocket({ paths, services: host.services, log }),
-      createCheckpointCleaner(paths.kubeletRoot, log),
-      ...(hasPodNetwork ? [check] : []),
-    ];
-  }
-
-  const ask = async (): Promise<PeerClient> => {
-    const link = await deps.removal.link();
-    if (link !== undefined) return link;
-    throw new AppError("unavailable", "cannot ask the cluster: no other control plane is known");
-  };
-
-  const imageReconcilers = (role: LocalNode["spec"]["role"]): readonly Reconciler[] => {
-    const failed: FailedImports = new Map();
-    const follower = createImageFollower({
-      ...{ host, notices: deps.notices, failed, idleMs: imagesMs[role] },
-      report: async (report, signal) =>
-        role === "worker"
-          ? (await ask()).ask("reportImages", report, signal)
-          : deps.images.report(report, { key: deps.nodeKey.fingerprint }, signal),
-      fetch: async (id, from, signal) => (await ask()).archive(id, from, signal),
-      isBusy: () => deps.journal.unfinished().length > 0,
-    });
-    return [createImageKeeper(() => deps.member().node, deps, failed), follower];
-  };
-
-  const upgradeTurn = ({ kubernetes, spec: { role } }: LocalNode, connections: Connections): Reconciler => {
-    /** A control plane of an earlier version has no such endpoint. */
-    const fromEarlierVersion = (error: unknown): UpgradeReportResponse => {
-      if (isKind(error, "not-found")) return { active: false };
-      throw error;
-    };
-    const cluster = kubernetes && role === "control-plane" ? connections : undefined;
-    const { kube, datastore } = cluster ?? {};
-    const findProblems = createReleaseCheck({ run: host.run, kube, datastore, now: deps.now });
-    return createUpgradeTurn({
-      releases: createReleases(host),
-      findProblems: (release, signal) => findProblems(deps.member().node, release, signal),
-      unready: deps.unready,
-      report: async (report, signal) =>
-        role === "worker"
-          ? (await ask()).ask("reportRelease", report, signal).catch(fromEarlierVersion)
-          : deps.upgrade.report(report, { key: deps.nodeKey.fingerprint }, signal),
-      isBusy: () => deps.journal.unfinished().length > 0,
-    });
-  };
-
-  const networkReconcilers = (input: LocalNode): readonly Reconciler[] => {
-    const node = (): LocalNode => deps.member().node;
-    const always = [createPodForwarding(node, deps), createServiceRoutes(() => node().spec, host)];
-    if (input.spec.network.nodePodCidrs.length === 0) return always;
-    const tunnels = { members: roster.members, tunnelPort: () => tunnelPort(deps.config.current()?.config) };
-    const encryption = createPodEncryption(input.nodeId, {
-      ...{ host, notices: deps.notices, nodeKey: deps.nodeKey.privateKey },
-      spec: () => node().spec,
-      isWanted: () => isEncrypted(deps.config.current()?.config ?? node().config),
-    });
-    return [
-      ...always,
-      createRoutes(input.nodeId, { run: host.run, ...tunnels, encryption, kernelRoutes: readKernelRoutes }),
-      createTunnelFirewall({ host, ...tunnels }),
-      createPodFirewall(() => node().spec, host),
-      createNetworkPolicies(() => node().spec, { ...deps, kube: kubeAs("proxy") }),
-    ];
-  };
-
   return {
     open,
     close,
@@ -361,43 +89,7 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
       if (running !== undefined || input === undefined || deps.original() !== undefined) return;
       const stop = new AbortController();
       const connections = createConnections(input.spec, deps.peers);
-      const reconcilers = [
-        keepOpen(input.spec.k8sdAddress),
-        createMembershipCheck(() => deps.member().node, {
-          members: roster.members,
-          notices: deps.notices,
-          link: deps.removal.link,
-          removed: deps.removal.wasRemoved,
-        }),
-        createAuthorityFollower(input.spec.role, deps.authorities),
-        createPortWatch(deps.member, {
-          members: roster.members,
-          notices: deps.notices,
-          contact: (id) => contactOf(mesh.liveness()?.get(id), deps.now()),
-          ask: async (address, signal) => {
-            const link = { nodeKey: deps.nodeKey, clusterCert: host.paths.clusterCert };
-            return (await connectToControlPlane([address], deps.member().node, link)).ask("checkPorts", {}, signal);
-          },
-        }),
-        createClockWatch({ liveness: mesh.liveness, notices: deps.notices }),
-        upgradeTurn(input, connections),
-        createSampler({
-          samples: deps.samples,
-          name: input.spec.name,
-          directory: host.paths.state,
-          datastore: input.spec.role === "worker" ? undefined : connections.datastore,
-          kube: input.kubernetes ? kubeAs("kubelet") : undefined,
-          members: roster.members,
-          liveness: mesh.liveness,
-        }),
-        ...(host.snapPackage === undefined
-          ? []
-          : [createRefreshHold(host.snapPackage, { members: roster.members, log: log.child({ module: "snap" }) })]),
-        ...(input.spec.role === "worker" ? workerReconcilers(input) : controlPlaneReconcilers(input, connections)),
-        ...(input.kubernetes
-          ? [...selfReconcilers(input), ...imageReconcilers(input.spec.role), ...networkReconcilers(input)]
-          : []),
-      ];
+      const reconcilers = [keepOpen(input.spec.k8sdAddress), ...createMemberControllers(input, connections, deps)];
       const { promise: ended, resolve } = Promise.withResolvers<unknown>();
       // Controllers use the connections as soon as they run.
       running = { stop, ended, connections };

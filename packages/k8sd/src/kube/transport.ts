@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
+import { createSecureContext, type SecureContext } from "node:tls";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { requestError, statusError } from "./kube-error.ts";
@@ -34,19 +35,17 @@ const maxErrorBytes = 64 * 1024;
 /** HTTPS with a kubeconfig's client certificate, over persistent connections. */
 export function createTransport(config: KubeconfigContent): Transport {
   const base = new URL(config.server);
-  const agent = new Agent({
-    keepAlive: true,
-    ca: config.certificateAuthority,
-    cert: config.certificate,
-    key: config.key,
-    minVersion: "TLSv1.2",
-  });
+  const agent = new Agent({ keepAlive: true });
+  const { certificateAuthority: ca, certificate: cert, key } = config;
+  /** Without it, each connection would parse the certificates and the key again. */
+  let secureContext: SecureContext | undefined;
 
   function send(call: ApiRequest, signal: AbortSignal, mayRepeat: boolean): Promise<IncomingMessage> {
     const body = call.body === undefined ? undefined : JSON.stringify(call.body);
     return new Promise<IncomingMessage>((resolve, reject) => {
+      secureContext ??= createSecureContext({ ca, cert, key, minVersion: "TLSv1.2" });
       const outgoing = request(new URL(call.path, base), {
-        agent,
+        ...{ agent, secureContext },
         method: call.method,
         signal,
         headers: {
@@ -73,7 +72,7 @@ export function createTransport(config: KubeconfigContent): Transport {
     const code = answer.statusCode ?? 0;
     if (code >= 200 && code < 300) return answer;
     const text = await readText(answer, maxErrorBytes);
-    throw statusError(call.what, code, parseJson(text) ?? { message: text.slice(0, 1000) });
+    throw statusError(call.what, code, parseJson(text) ?? { message: withoutPassedChecks(text).slice(0, 1000) });
   }
 
   async function guarded<T>(call: ApiRequest, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
@@ -100,6 +99,9 @@ export function createTransport(config: KubeconfigContent): Transport {
     close: () => agent.destroy(),
   };
 }
+
+/** /readyz lists dozens of checks that passed, which would hide the others. */
+const withoutPassedChecks = (text: string): string => text.replaceAll(/^\[\+\].*\n/gm, "");
 
 /** @returns undefined for invalid JSON */
 export function parseJson(text: string): unknown {
