@@ -8,6 +8,7 @@ export interface ObjectMeta {
   readonly annotations?: Readonly<Record<string, string>>;
   /** Set while the object is being deleted. Its finalizers, and for a Pod kubelet, still have to finish. */
   readonly deletionTimestamp?: string;
+  readonly deletionGracePeriodSeconds?: number;
   /** The clients that set the object's fields. */
   readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
   readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[];

@@ -58,8 +58,9 @@ async function evictable(kube: KubeClient, nodeName: string, signal: AbortSignal
   const { items } = await kube.list(pods, { fieldSelector: `spec.nodeName=${nodeName}`, signal });
   return items.filter(({ metadata, status }) => {
     // A Pod that is being deleted stays until its kubelet confirms its end, which a removed node cannot do.
-    const over =
-      metadata?.deletionTimestamp === undefined && (status?.phase === "Succeeded" || status?.phase === "Failed");
+    // The confirmation sets its grace period to 0. Then only finalizers keep it, which need no node.
+    const awaitsKubelet = metadata?.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds !== 0;
+    const over = !awaitsKubelet && (status?.phase === "Succeeded" || status?.phase === "Failed");
     const belongsToNode =
       metadata?.ownerReferences?.some(({ kind }) => kind === "DaemonSet" || kind === "Node") ?? false;
     return !over && !belongsToNode;

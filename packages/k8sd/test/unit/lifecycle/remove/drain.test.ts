@@ -44,3 +44,9 @@ test("a drain ends when the node stops answering, because its Pods cannot be sto
   const seen = await drainOf([[pod("web", "Running", ending)]], 20_000, 2);
   expect(seen).toMatchObject({ left: [], asked: 2 });
 });
+
+test("a drain does not wait for an ended Pod that only a finalizer keeps", async () => {
+  const confirmed = { deletionTimestamp: "2026-01-01T00:00:00Z", deletionGracePeriodSeconds: 0 };
+  const pods = [pod("kept", "Failed", confirmed), pod("forced", "Running", confirmed)];
+  expect(await drainOf([pods], 0)).toMatchObject({ left: ["forced"] });
+});
