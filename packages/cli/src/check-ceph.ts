@@ -11,6 +11,11 @@ interface Pool {
   readonly application_metadata: Readonly<Record<string, unknown>>;
 }
 
+interface WantedPlaces extends CephPlaces {
+  /** Whether to create a missing pool. Default: only without a name, which may have a typing error. */
+  readonly rbdPoolAutoCreate?: boolean | undefined;
+}
+
 export const defaultPool = "k8s-rbd";
 export const defaultFileSystem = "cephfs";
 
@@ -87,13 +92,13 @@ export function createCephCommand(
 }
 
 /**
- * Finds the pool and the file system for volumes. The default pool is created if it is missing.
+ * Finds the pool and the file system for volumes.
  * @returns what there is, and why a default is missing
  * @throws Error when something is missing that was named, or everything
  */
 export async function findPlaces(
   { fsid }: Pick<Ceph, "fsid">,
-  wanted: CephPlaces,
+  wanted: WantedPlaces,
   ceph: CephCommand,
 ): Promise<CephPlaces & { readonly missing: readonly string[] }> {
   const found = (await ceph("osd", "dump")) as { readonly fsid: string; readonly pools: readonly Pool[] };
@@ -109,14 +114,14 @@ export async function findPlaces(
       return undefined;
     }
   };
-  const rbdPool = await find(wanted.rbdPool, () => findPool(wanted.rbdPool, found.pools, ceph));
+  const rbdPool = await find(wanted.rbdPool, () => findPool(wanted, found.pools, ceph));
   const fsName = await find(wanted.fsName, () => findFileSystem(wanted.fsName, ceph));
   if (rbdPool === undefined && fsName === undefined) throw new Error(missing.join("; "));
   return { rbdPool, fsName, missing };
 }
 
-async function findPool(wanted: string | undefined, pools: readonly Pool[], ceph: CephCommand): Promise<string> {
-  const name = wanted ?? defaultPool;
+async function findPool(wanted: WantedPlaces, pools: readonly Pool[], ceph: CephCommand): Promise<string> {
+  const { rbdPool: name = defaultPool, rbdPoolAutoCreate = wanted.rbdPool === undefined } = wanted;
   const pool = pools.find(({ pool_name }) => pool_name === name);
   if (pool !== undefined) {
     const uses = Object.keys(pool.application_metadata);
@@ -125,7 +130,7 @@ async function findPool(wanted: string | undefined, pools: readonly Pool[], ceph
       throw new Error(`the pool ${name} is erasure-coded, and block devices need a replicated one`);
     return name;
   }
-  if (wanted !== undefined)
+  if (!rbdPoolAutoCreate)
     throw new Error(`there is no pool ${name}. Create it with 'ceph osd pool create ${name} && rbd pool init ${name}'`);
   try {
     await ceph("osd", "pool", "create", name);

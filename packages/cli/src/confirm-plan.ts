@@ -20,7 +20,7 @@ export async function approve(
 }
 
 /** Ends the command unless the answer is yes. */
-async function confirm(deps: CliDeps): Promise<void> {
+export async function confirm(deps: CliDeps): Promise<void> {
   const input = deps.stdin();
   if (!("isTTY" in input && input.isTTY === true)) {
     throw new CliError(

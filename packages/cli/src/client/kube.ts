@@ -1,5 +1,8 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { parse } from "yaml";
 import type { KubeObject } from "../ceph.ts";
+import { failing } from "../cli-error.ts";
 import { readText } from "./transport.ts";
 
 interface Kubeconfig {
@@ -11,8 +14,13 @@ interface Kubeconfig {
 
 const plurals: Readonly<Record<string, string>> = { StorageClass: "storageclasses" };
 
+export type Kube = Awaited<ReturnType<typeof openKube>>;
+
 /** Calls kube-apiserver with the administrator's kubeconfig, as k8sd writes it. */
-export function createKube(kubeconfig: string, signal: AbortSignal) {
+export async function openKube(root: string, signal: AbortSignal) {
+  const kubeconfig = await readFile(join(root, "etc/kubernetes/admin.conf"), "utf8").catch(
+    failing("Cannot read the administrator's kubeconfig. Run this on a control plane."),
+  );
   const { clusters, users } = parse(kubeconfig) as Kubeconfig;
   const [cluster, user] = [clusters[0]?.cluster, users[0]?.user];
   const pem = (text: string | undefined) => Buffer.from(text ?? "", "base64");
@@ -22,7 +30,7 @@ export function createKube(kubeconfig: string, signal: AbortSignal) {
     key: pem(user?.["client-key-data"]),
   };
 
-  async function send(method: "GET" | "PATCH", path: string, body = "") {
+  async function send(method: "GET" | "PATCH" | "DELETE", path: string, body = "") {
     const { request } = process.getBuiltinModule("node:https");
     const { promise, resolve, reject } = Promise.withResolvers<import("node:http").IncomingMessage>();
     const headers = {
@@ -39,16 +47,31 @@ export function createKube(kubeconfig: string, signal: AbortSignal) {
 
   return {
     exists: async (path: string): Promise<boolean> => (await send("GET", path)).status === 200,
+    /** A type that does not exist has no objects. */
+    list: async <T>(path: string): Promise<readonly T[]> => {
+      const answer = await send("GET", path);
+      if (answer.status === 404) return [];
+      return (JSON.parse(accepted(`list ${path}`, answer)) as { readonly items: readonly T[] }).items;
+    },
+    delete: async (path: string): Promise<void> => {
+      const answer = await send("DELETE", path);
+      if (answer.status !== 404) accepted(`delete ${path}`, answer);
+    },
     /** Creates or changes the object; fields that others have set stay. */
     apply: async (object: KubeObject): Promise<void> => {
       const { apiVersion, kind, metadata } = object;
       const base = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
       const within = metadata.namespace === undefined ? "" : `/namespaces/${metadata.namespace}`;
       const path = `${base}${within}/${plurals[kind] ?? `${kind.toLowerCase()}s`}/${metadata.name}`;
-      const { status, text } = await send("PATCH", `${path}?fieldManager=k8s&force=true`, JSON.stringify(object));
-      if (status < 300) return;
-      const { message = `status ${status}` } = JSON.parse(text) as { readonly message?: string };
-      throw new Error(`cannot apply ${kind} ${metadata.name}: ${message}`);
+      const answer = await send("PATCH", `${path}?fieldManager=k8s&force=true`, JSON.stringify(object));
+      accepted(`apply ${kind} ${metadata.name}`, answer);
     },
   };
+}
+
+/** @returns the text of a successful answer */
+function accepted(what: string, { status, text }: { readonly status: number; readonly text: string }): string {
+  if (status < 300) return text;
+  const { message = `status ${status}` } = JSON.parse(text) as { readonly message?: string };
+  throw new Error(`cannot ${what}: ${message}`);
 }

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { Ceph, CephPlaces } from "../ceph.ts";
-import { CliError, failing, messageOf } from "../cli-error.ts";
+import { CliError, messageOf } from "../cli-error.ts";
 import { requireRoot } from "../daemon-session.ts";
 import type { CliDeps } from "../deps.ts";
 import { subcommand, timeoutFlag } from "../usage.ts";
@@ -9,6 +9,7 @@ interface Options {
   readonly cephConf?: string;
   readonly keyring?: string;
   readonly rbdPool?: string;
+  readonly rbdPoolAutoCreate?: boolean;
   readonly fsName?: string;
   readonly namespace: string;
   readonly check: boolean;
@@ -25,28 +26,25 @@ export function connectExternalCephCommand(deps: CliDeps): Command {
     .option("--ceph-conf <path>", "Ceph's configuration, defaults to that of MicroCeph or /etc/ceph/ceph.conf")
     .option("--keyring <path>", "keyring of the user for volumes, defaults to the one beside the configuration")
     .option("--rbd-pool <name>", "pool for block devices, defaults to k8s-rbd, which is created if it is missing")
+    .option("--rbd-pool-auto-create", "also create a missing pool of another name")
+    .option("--no-rbd-pool-auto-create", "create no pool")
     .option("--fs-name <name>", "file system for shared volumes, defaults to the only one, or to cephfs")
     .option("--namespace <name>", "namespace of Ceph's CSI drivers", "ceph-csi")
     .option("--no-check", "do not contact Ceph, for machines that cannot reach it");
   timeoutFlag(command, "1m30s");
   return command.action(async ({ timeout, ...options }: Options) => {
     requireRoot(deps);
-    const [{ cephObjects, readCeph }, { createKube }, { deadline }, { readFile }, { join }] = await Promise.all([
+    const [{ cephObjects, readCeph }, { openKube }, { deadline }] = await Promise.all([
       import("../ceph.ts"),
       import("../client/kube.ts"),
       import("../client/client.ts"),
-      import("node:fs/promises"),
-      import("node:path"),
     ]);
     const { conf, keyring } = await findFiles(options, deps);
     const named = readCeph(conf, keyring);
-    const kubeconfig = await readFile(join(deps.root, "etc/kubernetes/admin.conf"), "utf8").catch(
-      failing("Cannot read the administrator's kubeconfig. Run this on a control plane."),
-    );
     const signal = deadline(timeout);
+    const kube = await openKube(deps.root, signal);
     try {
       const { ceph, places } = await checkCeph(named, options, deps, signal);
-      const kube = createKube(kubeconfig, signal);
       const objects = cephObjects(ceph, { ...places, namespace: options.namespace });
       for (const object of objects) await kube.apply(object);
       const classes = objects.filter(({ kind }) => kind === "StorageClass").map(({ metadata }) => metadata.name);
@@ -67,7 +65,7 @@ export function connectExternalCephCommand(deps: CliDeps): Command {
 /** Asks the Ceph cluster itself, as far as this machine can. */
 async function checkCeph(
   ceph: Ceph,
-  { check, rbdPool, fsName }: Omit<Options, "timeout">,
+  { check, rbdPool, rbdPoolAutoCreate, fsName }: Omit<Options, "timeout">,
   deps: CliDeps,
   signal: AbortSignal,
 ): Promise<{ readonly ceph: Ceph; readonly places: CephPlaces }> {
@@ -83,7 +81,11 @@ async function checkCeph(
     );
     return { ceph: reached, places: unchecked };
   }
-  const places = await findPlaces(ceph, { rbdPool, fsName }, createCephCommand(program, reached, deps.env, signal));
+  const places = await findPlaces(
+    ceph,
+    { rbdPool, rbdPoolAutoCreate, fsName },
+    createCephCommand(program, reached, deps.env, signal),
+  );
   for (const reason of places.missing) deps.printError(`One StorageClass is missing: ${reason}.\n`);
   return { ceph: reached, places };
 }

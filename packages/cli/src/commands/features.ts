@@ -36,7 +36,14 @@ export function disableCommand(deps: CliDeps): Command {
     doing: (names) => `Disabling ${names} from the cluster.`,
     failure: (names) => `Failed to disable ${names} from the cluster.`,
     change: ({ feature }) => ({ [feature]: { enabled: false } }),
-  });
+  })
+    .option("--purge", "also delete your objects of the features' types, such as HTTPRoutes, after listing them")
+    .option("--yes", "do not ask before --purge deletes objects");
+}
+
+interface Options extends ChangeOptions {
+  readonly purge?: boolean;
+  readonly yes?: boolean;
 }
 
 interface Switch {
@@ -48,10 +55,15 @@ interface Switch {
 
 function featureCommand(deps: CliDeps, name: "enable" | "disable", { description, doing, failure, change }: Switch) {
   const command = subcommand(name, description, deps).argument("<feature...>", listed.join(", "));
-  return changeFlags(command).action(async (args: readonly string[], { dryRun = false, ...options }: ChangeOptions) => {
+  return changeFlags(command).action(async (args: readonly string[], given: Options) => {
+    const { dryRun = false, purge = false, yes = false, ...options } = given;
     requireRoot(deps);
     const choices = args.map((text) => choiceOf(name, text));
     const chosen = choices.map(({ feature }) => feature);
+    // Before the session, whose time must not pass while a person reads the question.
+    const deleteObjects = purge
+      ? await (await import("../purge.ts")).planPurge(chosen, { asks: !yes && !dryRun, timeout: options.timeout }, deps)
+      : undefined;
     const session = await openSession(command, deps, options, { operation: true });
     const names = chosen.join(", ");
     if (!dryRun) deps.printError(`${doing(names)} This may take a few seconds, please wait.\n`);
@@ -61,6 +73,7 @@ function featureCommand(deps: CliDeps, name: "enable" | "disable", { description
       failure: failure(names),
       done: doneOutput(chosen, `${name}d`),
     });
+    if (!dryRun) await deleteObjects?.(session.signal);
   });
 }
 

@@ -100,6 +100,8 @@ export function traefikArgs({ config }: Pick<FeatureFacts, "config">): readonly 
   const published = `${trafficService.namespace}/${trafficService.name}`;
   const entryPoints = ["web", "websecure"].flatMap((entry) => [
     `--entryPoints.${entry}.transport.lifeCycle.requestAcceptGraceTimeout=${graceSeconds}s`,
+    // Includes the body of a request. Traefik's own limit ends each upload after a minute.
+    `--entryPoints.${entry}.transport.respondingTimeouts.readTimeout=30m`,
     ...(ingress["enable-proxy-protocol"] === true ? [`--entryPoints.${entry}.proxyProtocol.insecure=true`] : []),
   ]);
   return [
