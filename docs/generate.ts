@@ -135,6 +135,7 @@ const purposes: Keys<NodeFiles> = {
   sysctlD: "kernel settings, in `NUMBER-k8s.conf`",
   modulesLoadD: "kernel modules, in `k8sd.conf`",
   systemdUnits: "units of the services, without snap",
+  waitingSnaps: "a snap that waits for [`k8s upgrade`](../install.md#upgrade)",
   snapshots: "default directory of [snapshots](../backup.md)",
   images: "[image archives](../install.md#without-internet-access) to import",
   sharedImages: "image archives of [`k8s images import`](../install.md#without-internet-access)",

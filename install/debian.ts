@@ -22,7 +22,7 @@ set -e
   // The mark of an installation: a snap has the same paths.
   prerm: `#!/bin/sh
 set -e
-if [ "$1" = remove ] && [ -e "$DPKG_ROOT/snap/k8s/current/release" ]; then "$DPKG_ROOT/${folder}/uninstall.sh" --yes; fi
+if [ "$1" = remove ] && [ -e "$DPKG_ROOT/snap/k8s/current/uninstall.sh" ]; then "$DPKG_ROOT/${folder}/uninstall.sh" --yes; fi
 `,
 };
 

@@ -11,6 +11,7 @@ programs=$root/snap/k8s
 common=$root/var/snap/k8s/common
 # k8sd's database before an upgrade.
 copy=$programs/.database
+daemon=k8sd
 units=$root/etc/systemd/system
 shares=$root/usr/local/share
 
@@ -219,7 +220,9 @@ services() {
 
 # A newer release may change the schema of k8sd's database at its start. The release before it cannot read the database then.
 save_database() {
-  systemctl stop k8sd || :
+  # After an interrupted return, the copy may be the only database that the release before can read.
+  [ ! -e "$copy/returning" ] || answers || return 0
+  systemctl stop "$daemon" || :
   rm -rf "$copy" && mkdir -m 700 "$copy" || return 1
   for file in "$state"/node.db*; do [ ! -e "$file" ] || cp -p "$file" "$copy/" || return 1; done
   # The copy has to survive a power failure.
@@ -228,14 +231,15 @@ save_database() {
 
 restore_database() {
   [ -e "$copy/node.db" ] || return 1
-  systemctl stop k8sd || :
+  systemctl stop "$daemon" || :
   cp -p "$copy/node.db" "$state/.node.db" && rm -f "$state"/node.db-* && mv "$state/.node.db" "$state/node.db" || return 1
   for file in "$copy"/node.db-*; do [ ! -e "$file" ] || cp -p "$file" "$state/" || return 1; done
 }
 
 # Returns to the release $before.
 go_back() {
-  use "$before"
+  [ ! -d "$copy" ] || { touch "$copy/returning" && sync "$copy"; }
+  use "$before" || return 1
   answers && return 0
   restore_database || return 1
   use "$before"
@@ -252,6 +256,10 @@ stage() {
     case ${old##*/} in "$used" | .*) ;; *) rm -rf "$old" ;; esac
   done
   copy_programs
+  say_staged
+}
+
+say_staged() {
   echo "k8sd $version waits on this machine. When it is on all nodes, run 'sudo k8s upgrade plan' on a control plane."
 }
 
@@ -301,7 +309,7 @@ require_ready() {
   settles 300 && fail "the node is not ready with k8sd $version: $why. The release before it, $before, runs again."
   # A newer datastore may have changed the format of its data, which only this release reads.
   then=$reason
-  use "$revision"
+  use "$revision" || fail "the node is ready neither with k8sd $version nor with the release before, $before: $then"
   answers && restart_programs || :
   fail "the node is not ready with k8sd $version: $why. Neither was it with the release before, $before: $then. It has k8sd $version again."
 }
@@ -311,7 +319,7 @@ answers() {
   tries=0
   until ask; do
     tries=$((tries + 1))
-    restarts=$(systemctl show --property=NRestarts --value k8sd)
+    restarts=$(systemctl show --property=NRestarts --value "$daemon")
     if [ "$tries" -gt 240 ] || [ "${restarts:-0}" -ge 5 ]; then return 1; fi
     sleep 0.5
   done
@@ -324,6 +332,21 @@ ask() {
       .get({ socketPath: process.argv[1], path: "/core/1.0/ready" }, ({ statusCode }) => end(statusCode === 200 ? 0 : 1))
       .on("error", () => end(1));
   ' "$state/control.socket"
+}
+
+# Keeps other installations from changing the directory $1 until this one ends.
+lock() {
+  exec 9<"$1"
+  # A turn waits, because its failure would end the upgrade of the cluster.
+  wait=0
+  [ -z "$turn" ] || wait=300
+  flock -w "$wait" 9 || fail "another installation is running. Wait for its end."
+}
+
+# Sets $state to the directory of k8sd's database and socket.
+find_state() {
+  state=$(sed -n 's/^--state-dir[= ]"\{0,1\}\([^"]*\).*/\1/p' "$common/args/k8sd" | sed "s|\${SNAP_COMMON}|$common|")
+  state=${state:-$common/var/lib/k8sd/state}
 }
 
 main() {
@@ -363,11 +386,7 @@ main() {
 
   umask 022
   mkdir -p "$programs" "$common"
-  exec 9<"$programs"
-  # A turn waits, because its failure would end the upgrade of the cluster.
-  wait=0
-  [ -z "$turn" ] || wait=300
-  flock -w "$wait" 9 || fail "another installation is running. Wait for its end."
+  lock "$programs"
   # With this file, a package that upgrades itself waits for 'k8s upgrade' too.
   if [ -z "$turn" ] && [ -e "$programs/hold" ] && [ -L "$programs/current" ]; then
     [ "$(readlink "$programs/current")" = "$revision" ] || only_stage=yes
@@ -387,8 +406,7 @@ main() {
   export SNAP="$programs/$revision" SNAP_COMMON="$common"
   "$SNAP/hooks/post-refresh" || exit 1
   "$SNAP/hooks/install"
-  state=$(sed -n 's/^--state-dir[= ]"\{0,1\}\([^"]*\).*/\1/p' "$common/args/k8sd" | sed "s|\${SNAP_COMMON}|$common|")
-  state=${state:-$common/var/lib/k8sd/state}
+  find_state
   if [ -d "$SNAP/images" ]; then
     mkdir -p "$common/images"
     cp -lf "$SNAP"/images/*.tar "$common/images/" 2>/dev/null || cp -f "$SNAP"/images/*.tar "$common/images/"
@@ -426,13 +444,13 @@ main() {
     rm -rf "${programs:?}/$revision" "$copy"
     fail "k8sd $version does not start. The release before it, $before, runs again."
   fi
+  doubtful=$turn
   # Also after an upgrade that was interrupted here.
   if [ -n "$(old_releases)" ] && [ -n "$(services)" ]; then
     echo "Restarting the programs of Kubernetes. Containers keep running."
-    # In a turn, the node returns to the release before when a program does not start.
-    restart_programs || [ -n "$turn" ]
+    restart_programs || doubtful=yes
   fi
-  if [ -n "$turn" ]; then
+  if [ -n "$doubtful" ]; then
     require_ready
   elif [ -n "$before" ] && "$SNAP/bin/k8s" local-node-status >/dev/null 2>&1 && is_older; then
     require_ready
@@ -451,4 +469,6 @@ main() {
   fi
 }
 
+# shellcheck source=/dev/null
+[ ! -e "$here/meta/snap.yaml" ] || . "$here/install-snap.sh"
 main "$@"

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { readdir, readFile, rm } from "node:fs/promises";
+import { machine } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { version as ownVersion } from "../packages/k8sd/src/version.ts";
@@ -16,6 +17,8 @@ interface PackSnapOptions {
   readonly version?: string;
   /** False for a snap that is ready in seconds, and twice as large. */
   readonly compress?: boolean;
+  /** Files in place of those of the same name. */
+  readonly also?: readonly Entry[];
   readonly report: (line: string) => void;
 }
 
@@ -29,7 +32,7 @@ const architectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "
  * @returns its path
  */
 export async function packSnap(options: PackSnapOptions): Promise<string> {
-  const { out, version = ownVersion, compress = true, report } = options;
+  const { out, version = ownVersion, compress = true, also = [], report } = options;
   const architecture = architectures[process.arch];
   if (architecture === undefined) throw new Error(`cannot make a snap for ${process.arch}: only x64 and arm64 work`);
   const [components, snapd] = await Promise.all([ensureComponents({ report }), unpackSnapd(report), buildPrograms()]);
@@ -42,9 +45,13 @@ export async function packSnap(options: PackSnapOptions): Promise<string> {
     components: components.root,
     also: [
       { to: "meta/snap.yaml", content: snapYaml(definition, version, architecture) },
+      { to: "install.sh", copyOf: join(repository, "install/install.sh"), mode: 0o755 },
+      { to: "install-snap.sh", copyOf: join(repository, "snap/install-snap.sh"), mode: 0o644 },
+      { to: "release", content: `version=${version}\nrevision=${version}-${Date.now()}\nmachine=${machine()}\n` },
       ...hooks.map(
         (name): Entry => ({ to: `meta/hooks/${name}`, copyOf: join(repository, "snap/hooks", name), mode: 0o755 }),
       ),
+      ...also,
     ],
   });
   const file = join(directory, `k8s_${version}_${architecture}.snap`);

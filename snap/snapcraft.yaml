@@ -114,6 +114,9 @@ parts:
       components="$(node_modules/.bin/node -C source test/kubernetes/main.ts | tail -n 1)"
       node_modules/.bin/node -C source snap/stage.ts --components "$components" --out "$CRAFT_PART_BUILD/tree"
       cp -a "$CRAFT_PART_BUILD/tree/." "$CRAFT_PART_INSTALL/"
+      cp install/install.sh snap/install-snap.sh "$CRAFT_PART_INSTALL/"
+      version="$(craftctl get version)"
+      printf 'version=%s\nrevision=%s\nmachine=%s\n' "$version" "$version-$(date +%s)" "$(uname -m)" >"$CRAFT_PART_INSTALL/release"
 
   # Programs for kubelet, kube-proxy and the network plugins, which may be missing on a minimal machine.
   host-tools:

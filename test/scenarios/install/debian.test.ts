@@ -9,14 +9,12 @@ import { hostsUnavailable } from "../../hosts/available.ts";
 import { scanHost } from "../../hosts/scan.ts";
 import type { Host, HostSnapshot } from "../../hosts/types.ts";
 import { stagedForTests } from "../../stage.ts";
-import { createInstallHost, type InstallHost, installDependencies, startWeb } from "./install-host.ts";
+import { createInstallHost, type InstallHost, installDependencies, ofApt, startWeb } from "./install-host.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 const packages = "/mnt/packages";
-/** What apt and dpkg change on any machine. */
-const ofApt = /\/(var\/(lib|cache|log)\/(apt|dpkg)|etc\/(apt|dpkg|alternatives))|\/var\/log\/alternatives/;
 
 describe.skipIf(reason !== undefined)("the Debian package", () => {
   let out: string;

@@ -12,6 +12,9 @@ import type { Staged } from "../../stage.ts";
 /** Packages are large, and a busy machine needs minutes to compress one. */
 export const packageMs = 1_800_000;
 
+/** What apt and dpkg change on any machine. */
+export const ofApt = /\/(var\/(lib|cache|log)\/(apt|dpkg)|etc\/(apt|dpkg|alternatives))|\/var\/log\/alternatives/;
+
 /** A host without k8sd, on which packages can be installed. */
 export interface InstallHost extends AsyncDisposable {
   readonly host: Host;
@@ -86,7 +89,7 @@ export async function startWeb(host: NodeHost): Promise<() => Promise<string>> {
 }
 
 /** Expects that the Service of `startWeb` answers on the node. */
-export async function servesPage(host: Host): Promise<void> {
+export async function servesPage(host: NodeHost): Promise<void> {
   const address = await kubectl(host, "get", "service/web", "-o", "jsonpath={.spec.clusterIP}");
   const page = () => host.tryRun(["curl", "-sS", "--max-time", "5", `http://${address}/cgi-bin/hostname`]);
   await expect.poll(async () => (await page()).stdout).toBe("web\n");

@@ -84,6 +84,9 @@ export async function createSnapHost(
       );
       if (exitCode !== 0) throw new Error(`cannot install ${base}: ${stdout}${stderr}`);
     }
+    // Other machines have reached them at their boot.
+    await host.writeFile("/etc/systemd/system/network-online.target.d/host.conf", "[Unit]\nWants=network.target\n");
+    await host.run("systemctl", "daemon-reload");
     await host.run("systemctl", "start", "network-online.target");
   } catch (error) {
     await host[Symbol.asyncDispose]();

@@ -42,7 +42,8 @@ export function createUpgradeTurn(deps: UpgradeTurnDeps): Reconciler {
     // The installer deletes the release before at its end, and can be repeated after an interruption. A newer one was staged since.
     const isDone = next === undefined || (current !== undefined && compareReleases(next, current) > 0);
     if (current?.revision === revision && isDone) return { upgrade };
-    const release = [current, next].find((each) => each?.revision === revision);
+    // An installed snap also waits until its installer has ended.
+    const release = [next, current].find((each) => each?.revision === revision);
     if (release === undefined) return { upgrade, failure: `the release ${revision} is not on this node any more` };
     if (!deps.isBusy()) await releases.install(release, upgrade, signal);
     return undefined;

@@ -4,7 +4,7 @@ import { allFeatures } from "../features/all-features.ts";
 import type { KubeClient } from "../kube/kube-client.ts";
 import type { KubeObject, Manifest, Resource } from "../kube/resources.ts";
 import { createFeatureRecords, type FeatureRecord } from "../ledger/feature-records.ts";
-import { createUpgradeRecords, type UpgradeRecord } from "../ledger/upgrade-records.ts";
+import { createUpgradeRecords, isOpen, type UpgradeRecord } from "../ledger/upgrade-records.ts";
 import type { KnownConfig } from "../node/cluster-config.ts";
 import type { Reconciler } from "./loop.ts";
 
@@ -118,7 +118,7 @@ function statusOf({ phase, nodes }: UpgradeRecord, features: readonly FeatureRec
   const ended = phase === "done" ? (follow ? "Completed" : "FeatureUpgrade") : "Failed";
   const upgradedNodes = nodes.filter(({ state }) => state === "done").map(({ name }) => name);
   return {
-    phase: phase === "running" || phase === "paused" ? "NodeUpgrade" : ended,
+    phase: isOpen({ phase }) ? "NodeUpgrade" : ended,
     strategy: "InPlace",
     upgradedNodes,
   };

@@ -126,6 +126,8 @@ export function createPaths(options: PathsOptions) {
       processes: join(lock, "processes"),
       logs: join(snapCommon, "var/log/services"),
     },
+    /** A snap waits here for `k8s upgrade`. */
+    waitingSnaps: join(snapCommon, "releases"),
     /** Default directory for snapshots of the cluster. */
     snapshots: join(snapCommon, "snapshots"),
     /** Archives that k8sd imports into containerd, for hosts without a registry. */

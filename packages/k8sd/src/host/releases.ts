@@ -20,7 +20,7 @@ export type Installation = "none" | "running" | { readonly failure: string };
 /** The releases that `install.sh` has copied to this machine. */
 export interface Releases {
   /**
-   * `current` is in use, and absent when k8sd was not installed by `install.sh`. `next` waits for `k8s upgrade`, or is the release
+   * `current` is in use, and absent when k8sd was not installed from a package. `next` waits for `k8s upgrade`, or is the release
    * before while an installation is running.
    */
   read(signal: AbortSignal): Promise<{ readonly current?: InstalledRelease; readonly next?: InstalledRelease }>;
@@ -35,29 +35,30 @@ export interface Releases {
 const queryMs = 15_000;
 const failurePattern = /^cannot install k8sd: (.*)/;
 
-export function createReleases({ paths, run }: Pick<Host, "paths" | "run">): Releases {
+export function createReleases({ paths, run, snapPackage }: Pick<Host, "paths" | "run" | "snapPackage">): Releases {
   /** `$SNAP` is a link to the directory of the release in use. */
   const programs = dirname(paths.snap);
+  /** snapd keeps earlier revisions beside the one in use. */
+  const waiting = snapPackage === undefined ? programs : paths.waitingSnaps;
   /** Reading the version of Kubernetes takes half a second. */
   const known = new Map<string, InstalledRelease>();
   const units = join(paths.root, "etc/systemd/system");
   const filesOf = (unit: string) => [join(units, unit), join(units, "multi-user.target.wants", unit)] as const;
   const unitOf = (id: string): string => `k8sd-upgrade-${id}.service`;
 
-  async function releaseIn(name: string, signal: AbortSignal): Promise<InstalledRelease | undefined> {
-    const folder = join(programs, name);
+  async function releaseIn(folder: string, signal: AbortSignal): Promise<InstalledRelease | undefined> {
     const text = await readTextIfThere(join(folder, "release"));
     const field = (key: string) => new RegExp(`^${key}=(.+)$`, "m").exec(text ?? "")?.[1];
     const [k8sd, revision] = [field("version"), field("revision")];
     if (k8sd === undefined || revision === undefined) return undefined;
-    const before = known.get(name);
+    const before = known.get(folder);
     if (before?.revision === revision) return before;
     const kubelet = join(folder, "bin/kubelet");
     const hasKubernetes = await exists(kubelet);
     const kubernetes = hasKubernetes ? await readProgramVersion(kubelet, { run }, signal) : undefined;
     const release = { revision, k8sd, kubernetes, folder };
     // A program that did not answer is asked again.
-    if (!hasKubernetes || kubernetes !== undefined) known.set(name, release);
+    if (!hasKubernetes || kubernetes !== undefined) known.set(folder, release);
     return release;
   }
 
@@ -68,13 +69,14 @@ export function createReleases({ paths, run }: Pick<Host, "paths" | "run">): Rel
         if (isMissingFile(error) || (error instanceof Error && "code" in error && error.code === "EINVAL")) return "";
         throw error;
       });
-      const current = link === "" ? undefined : await releaseIn(basename(link), signal);
+      const current = link === "" ? undefined : await releaseIn(join(programs, basename(link)), signal);
       if (current === undefined) return {};
+      if (!(await exists(waiting))) return { current };
       // Beside the releases there are files, and hidden directories of an unfinished installation.
-      const others = (await readdir(programs, { withFileTypes: true })).filter(
+      const others = (await readdir(waiting, { withFileTypes: true })).filter(
         (entry) => entry.isDirectory() && !entry.name.startsWith(".") && entry.name !== basename(link),
       );
-      const found = await Promise.all(others.map(({ name }) => releaseIn(name, signal)));
+      const found = await Promise.all(others.map(({ name }) => releaseIn(join(waiting, name), signal)));
       const next = found.find((release) => release !== undefined);
       return { current, ...(next === undefined ? {} : { next }) };
     },
@@ -111,7 +113,7 @@ export function createReleases({ paths, run }: Pick<Host, "paths" | "run">): Rel
 function installerUnit(installer: string, files: readonly string[]): string {
   return `[Unit]
 Description=Installation of a release of k8sd
-After=k8sd.service
+After=k8sd.service snapd.service
 
 [Service]
 Type=exec

@@ -16,7 +16,7 @@ export interface Release {
 export interface ReleaseReport {
   /** ID of the member. */
   readonly id: string;
-  /** Absent when k8sd was not installed by `install.sh`. */
+  /** Absent when k8sd was not installed from a package. */
   readonly current?: Release | undefined;
   /** The release that waits for its turn. */
   readonly next?: Release | undefined;
@@ -60,6 +60,9 @@ export interface UpgradeRecord {
   /** In the order of their turns. */
   readonly nodes: readonly NodeTurn[];
 }
+
+/** True until the upgrade is done, has failed or is aborted. */
+export const isOpen = ({ phase }: Pick<UpgradeRecord, "phase">): boolean => phase === "running" || phase === "paused";
 
 export const upgradeKey = "k8sd/upgrade/current";
 const reportsPrefix = "k8sd/upgrade/releases/";

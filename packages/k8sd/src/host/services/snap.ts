@@ -7,6 +7,7 @@ import type { Run } from "../run.ts";
 import { readJournal } from "./run-journalctl.ts";
 import { checkedServiceName, createServiceFiles } from "./service-files.ts";
 import type { ServiceManager, ServiceStatus } from "./service-manager.ts";
+import { parseUnits, unitProperties } from "./unit-status.ts";
 
 export interface SnapOptions {
   readonly paths: Pick<Paths, "args" | "appliedArgs" | "startedArgs">;
@@ -37,21 +38,23 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
   const files = createServiceFiles(options.paths);
   const queue = createExclusive();
   const appName = (service: string): string => `${options.instance}.${checkedServiceName(service)}`;
+  const unitName = (service: string): string => `snap.${appName(service)}.service`;
   const snapctl = (args: readonly string[], signal: AbortSignal, timeoutMs: number) =>
     deps.run(["snapctl", ...args], { signal, timeoutMs });
 
-  /** Lines of `snapctl services` by their first field. The others are startup, current state and notes. */
-  async function list(signal: AbortSignal): Promise<ReadonlyMap<string, Listed>> {
-    const { stdout } = await snapctl(["services"], signal, queryMs);
-    return new Map(
-      stdout.split("\n").map((line) => {
-        const [name = "", startup, current] = line.trim().split(/\s+/);
-        return [name, { enabled: startup === "enabled", active: current === "active" }];
-      }),
+  /** Asks systemd, because `snapctl services` starts a program for each service and takes seconds on a busy machine. */
+  async function list(names: readonly string[], signal: AbortSignal): Promise<readonly (Listed | undefined)[]> {
+    if (names.length === 0) return [];
+    const argv = ["systemctl", "show", `--property=${unitProperties.join(",")}`, ...names.map(unitName)];
+    const { stdout } = await deps.run(argv, { signal, timeoutMs: queryMs });
+    return parseUnits(stdout).map(({ LoadState, UnitFileState, ActiveState }) =>
+      LoadState === "not-found"
+        ? undefined
+        : { enabled: UnitFileState === "enabled", active: ActiveState === "active" },
     );
   }
 
-  const show = async (name: string, signal: AbortSignal) => (await list(signal)).get(appName(name));
+  const show = async (name: string, signal: AbortSignal) => (await list([name], signal))[0];
 
   async function expectService(name: string, signal: AbortSignal): Promise<Listed> {
     const found = await show(name, signal);
@@ -140,10 +143,7 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
       }),
 
     status: async (name, signal) => statusOf(await show(name, signal)),
-    statuses: async (names, signal) => {
-      const all = await list(signal);
-      return names.map((name) => statusOf(all.get(appName(name))));
-    },
+    statuses: async (names, signal) => (await list(names, signal)).map(statusOf),
 
     remove: (name, signal) =>
       queue.run(name, signal, async () => {
@@ -151,7 +151,6 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
         await files.remove(name);
       }),
 
-    logs: (name, lines, signal) =>
-      readJournal(deps, { service: name, match: ["-u", `snap.${appName(name)}.service`], lines }, signal),
+    logs: (name, lines, signal) => readJournal(deps, { service: name, match: ["-u", unitName(name)], lines }, signal),
   };
 }

@@ -1,4 +1,4 @@
-import type { NodeTurn, UpgradeRecord } from "../../ledger/upgrade-records.ts";
+import { isOpen, type NodeTurn, type UpgradeRecord } from "../../ledger/upgrade-records.ts";
 import type { Candidate } from "./prepare.ts";
 
 export type NextStep =
@@ -87,9 +87,7 @@ export function aborted(record: UpgradeRecord, members: readonly Candidate[] = [
       ? { ...node, state: "failed", reason: `it ${silent}` }
       : node;
   });
-  return record.phase === "running" || record.phase === "paused"
-    ? { ...record, phase: "aborted", reason: undefined, nodes }
-    : { ...record, nodes };
+  return isOpen(record) ? { ...record, phase: "aborted", reason: undefined, nodes } : { ...record, nodes };
 }
 
 /** The record without nodes that have left the cluster. */

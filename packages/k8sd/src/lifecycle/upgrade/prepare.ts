@@ -23,12 +23,14 @@ export interface PreparedUpgrade {
   readonly problems: readonly Obstacle[];
 }
 
+const forSnaps = "For a snap, run 'sudo /snap/k8s/current/install.sh --stage FILE'.";
+
 /** Plans the upgrade to the newest release that waits on a node. */
 export function prepareUpgrade(candidates: readonly Candidate[]): PreparedUpgrade {
   const waiting = candidates.flatMap(({ report }) => report?.next ?? []);
   const [to] = waiting.toSorted((a, b) => compareReleases(b, a));
   if (to === undefined) {
-    const remedy = "Run 'sudo ./install.sh --stage' of the new release on every node.";
+    const remedy = `Run 'sudo ./install.sh --stage' of the new release on every node. ${forSnaps}`;
     return { to, nodes: [], problems: [{ reason: "no other release waits on any node", remedy }] };
   }
   const ordered = candidates.toSorted((a, b) => a.role.localeCompare(b.role) || a.name.localeCompare(b.name));
@@ -62,13 +64,16 @@ function checkNode({ id, name, role, contact, report }: Candidate, to: Release):
   const { current, next, unready } = report;
   if (current === undefined) {
     return refused(
-      "was not installed with install.sh or the Debian package",
+      "has no package that 'k8s upgrade' can replace",
       "Upgrade it in the way it was installed, a snap with 'sudo snap refresh k8s'.",
     );
   }
   if (next === undefined || !isSameRelease(next, to)) {
     if (isSameRelease(current, to)) return { problems: unreadyProblem(name, unready) };
-    return refused(`does not have ${releaseText(to)}`, "Run 'sudo ./install.sh --stage' of this release there.");
+    return refused(
+      `does not have ${releaseText(to)}`,
+      `Run 'sudo ./install.sh --stage' of this release there. ${forSnaps}`,
+    );
   }
   const obstacle = findVersionObstacle(name, role, current, next);
   return {

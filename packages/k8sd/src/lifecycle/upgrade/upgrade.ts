@@ -4,7 +4,7 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Paths } from "../../host/paths.ts";
 import { createLedger } from "../../ledger/ledger.ts";
 import { createLedgerStore } from "../../ledger/store.ts";
-import { createUpgradeRecords, type UpgradeRecord, type UpgradeRecords } from "../../ledger/upgrade-records.ts";
+import { createUpgradeRecords, isOpen, type UpgradeRecord, type UpgradeRecords } from "../../ledger/upgrade-records.ts";
 import type { ContactOf } from "../../mesh/contact.ts";
 import type { NodeContext } from "../../node/context.ts";
 import { nodeIdOf } from "../../node/key.ts";
@@ -130,7 +130,7 @@ export function createUpgrade(deps: UpgradeDeps) {
     setPaused(isPaused: boolean, caller: Actor, signal: AbortSignal): Promise<UpgradeStatus> {
       const action = isPaused ? "pause" : "resume";
       const change = (record: UpgradeRecord | undefined): UpgradeRecord => {
-        if (record?.phase === "running" || record?.phase === "paused") return (isPaused ? paused : resumed)(record);
+        if (record !== undefined && isOpen(record)) return (isPaused ? paused : resumed)(record);
         throw new AppError("conflict", `cannot ${action} the upgrade: none is under way`, {
           remedy: "See 'k8s upgrade status'.",
         });

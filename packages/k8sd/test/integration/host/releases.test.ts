@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunResult } from "../../../src/host/host.ts";
 import { createPaths } from "../../../src/host/paths.ts";
 import { createReleases } from "../../../src/host/releases.ts";
+import { createSnapPackage } from "../../../src/host/snap-package.ts";
 
 const signal = AbortSignal.timeout(240_000);
 let base: string;
@@ -26,14 +27,14 @@ async function release(revision: string, version: string): Promise<void> {
   await writeFile(join(base, revision, "release"), `version=${version}\nrevision=${revision}\nmachine=x86_64\n`);
 }
 
-function releases() {
+function releases(isSnap = false) {
   const paths = createPaths({ root: base, snap: join(base, "current"), snapCommon: join(base, "common") });
   const run = async (argv: readonly string[]): Promise<RunResult> => {
     commands.push(argv.join(" ").replaceAll(base, ""));
     const [name = ""] = argv[0]?.split("/").slice(-1) ?? [];
     return { exitCode: 0, stdout: prints[name] ?? "", stderr: "" };
   };
-  return createReleases({ paths, run });
+  return createReleases({ paths, run, snapPackage: isSnap ? createSnapPackage(base, "k8s", run) : undefined });
 }
 
 test("finds the release in use and the one that waits", async () => {
@@ -49,7 +50,18 @@ test("finds the release in use and the one that waits", async () => {
   expect(await releases().read(signal)).toEqual({ current, next });
 });
 
-test("finds none in a snap, and in a directory that was copied by hand", async () => {
+test("finds the snap that waits, and not the revisions that snapd keeps", async () => {
+  await release("x1", "0.1.0");
+  await release("x2", "0.2.0");
+  await symlink("x2", join(base, "current"));
+  expect(await releases(true).read(signal)).toEqual({ current: expect.objectContaining({ k8sd: "0.2.0" }) });
+  await mkdir(join(base, "common/releases"), { recursive: true });
+  await release("common/releases/three", "0.3.0");
+  const next = { k8sd: "0.3.0", folder: join(base, "common/releases/three") };
+  expect(await releases(true).read(signal)).toMatchObject({ next });
+});
+
+test("finds none in a snap of an earlier release, and in a directory that was copied by hand", async () => {
   await mkdir(join(base, "x1"));
   await symlink("x1", join(base, "current"));
   expect(await releases().read(signal)).toEqual({});

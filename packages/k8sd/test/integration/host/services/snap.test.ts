@@ -11,15 +11,6 @@ import { createTestHost, type TestHost } from "../../../support/fake-host.ts";
 /** A fake snapctl with two services; it keeps their state in files and records every change. */
 const snapctl = (directory: string): string => `#!/bin/sh
 cd ${directory}
-case $1 in
-  services)
-    echo "Service              Startup   Current   Notes"
-    for s in kubelet containerd; do
-      read -r startup current <$s 2>/dev/null || { startup=disabled current=inactive; }
-      echo "k8s_two.$s      $startup  $current  -"
-    done
-    exit 0 ;;
-esac
 if [ -e other ]; then rm other; echo 'error: snap "k8s_two" has "refresh-snap" change in progress' >&2; exit 1; fi
 echo "$*" >>calls
 for last; do :; done
@@ -30,6 +21,17 @@ case $1 in
     echo enabled active >$service ;;
   restart) if [ -e broken ]; then echo "error: cannot perform the following tasks: start failed" >&2; exit 1; fi ;;
 esac
+`;
+
+const systemctl = (directory: string): string => `#!/bin/sh
+cd ${directory}
+shift 2
+for unit; do
+  service=\${unit#snap.k8s_two.}
+  case $service in kubelet.service | containerd.service) load=loaded ;; *) load=not-found ;; esac
+  read -r startup current 2>/dev/null <\${service%.service} || { startup=disabled current=inactive; }
+  printf 'LoadState=%s\\nUnitFileState=%s\\nActiveState=%s\\n\\n' $load $startup $current
+done
 `;
 
 const signal = AbortSignal.timeout(240_000);
@@ -53,6 +55,7 @@ let services: ServiceManager;
 beforeEach(async () => {
   host = await createTestHost();
   await writeFile(join(host.paths.bin, "snapctl"), snapctl(host.root), { mode: 0o755 });
+  await writeFile(join(host.paths.bin, "systemctl"), systemctl(host.root), { mode: 0o755 });
   const run = createRun({ PATH: `${host.paths.bin}:${process.env.PATH}` });
   services = createSnapServices({ paths: host.paths, instance: "k8s_two" }, { run, log: silentLog });
 });

@@ -58,7 +58,7 @@ describe("plan of an upgrade", () => {
     ]);
     expect(found).toEqual([
       "n2 does not have k8sd 0.4.0 with Kubernetes 1.37.0",
-      "n3 was not installed with install.sh or the Debian package",
+      "n3 has no package that 'k8s upgrade' can replace",
       "w1 has been silent since 2026-08-21T10:00:00Z",
       "w2 has not reported its release",
       "w3 is not ready: NodeReady: kubelet is stopped",
@@ -106,7 +106,12 @@ describe("plan of an upgrade", () => {
   test("says where to begin when no release waits", () => {
     expect(prepareUpgrade([node("n1", old, undefined)])).toMatchObject({
       to: undefined,
-      problems: [{ remedy: "Run 'sudo ./install.sh --stage' of the new release on every node." }],
+      problems: [
+        {
+          remedy:
+            "Run 'sudo ./install.sh --stage' of the new release on every node. For a snap, run 'sudo /snap/k8s/current/install.sh --stage FILE'.",
+        },
+      ],
     });
   });
 });
