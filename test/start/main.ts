@@ -10,8 +10,14 @@ import { whileBuilding } from "./preview.ts";
 
 /** `npm start` creates a node in a test host, which runs until `npm start -- stop`. */
 const hostName = "k8s-node";
-/** Images of the features that a bootstrap without a file enables. */
-const defaultFeatures = ["coredns", "metrics-server", "local-path-provisioner", "busybox"] as const;
+const features = ["network", "dns", "ingress", "local-storage"];
+const images = ["coredns", "traefik", "local-path-provisioner", "busybox"] as const;
+const config = {
+  "cluster-config": {
+    ...Object.fromEntries(features.map((feature) => [feature, { enabled: true }])),
+    "metrics-server": { enabled: false },
+  },
+};
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -34,14 +40,14 @@ async function start(): Promise<void> {
     return;
   }
   const staged = await phase("Programs and images", () =>
-    kubernetes ? whileBuilding(stage({ kubernetes, images: defaultFeatures })) : stage({ kubernetes }),
+    kubernetes ? whileBuilding(stage({ kubernetes, images })) : stage({ kubernetes }),
   );
   const host = await phase("Test host with k8sd", () => reuseOrCreate(staged));
   await phase("k8s bootstrap", () => bootstrap(host));
   await phase("Wait until the node is ready", () =>
     host.tryRun(["k8s", "status", "--wait-ready", "--timeout", "120s"], { timeoutMs: 130_000 }).then(succeed),
   );
-  if (kubernetes) await phase("Run a pod and fetch a page from it", () => runPageJob(host));
+  if (kubernetes) await phase("Run a Pod and fetch its page through the ingress", () => runPageJob(host));
   const status = await host.run("k8s", "status");
   console.log(`\n${status.stdout}${status.stderr}`);
   console.log(usage(host));
@@ -67,7 +73,9 @@ async function bootstrap(host: Host): Promise<void> {
     console.error("   the node is bootstrapped already");
     return;
   }
-  const result = await host.tryRun(["k8s", "bootstrap", "--address", host.address, "--timeout", "180s"], {
+  const argv = ["k8s", "bootstrap", "--address", host.address, "--timeout", "180s", "--file", "-"];
+  const result = await host.tryRun(argv, {
+    stdin: JSON.stringify(config),
     timeoutMs: 240_000,
   });
   console.error(result.stderr.trimEnd());

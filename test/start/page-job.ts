@@ -1,9 +1,13 @@
 import { stringify } from "yaml";
+import { kubectl } from "../expect-node.ts";
 import type { Host } from "../hosts/types.ts";
+import { until } from "../hosts/until.ts";
 import { webImage } from "../kubernetes/images/names.ts";
 
 const name = "page";
+const hostName = "page.test";
 
+const backend = { service: { name, port: { number: 80 } } };
 const manifest = [
   {
     apiVersion: "apps/v1",
@@ -30,27 +34,31 @@ const manifest = [
     metadata: { name },
     spec: { selector: { app: name }, ports: [{ port: 80, targetPort: 80 }] },
   },
+  {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "Ingress",
+    metadata: { name },
+    spec: {
+      ingressClassName: "cilium",
+      rules: [{ host: hostName, http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }],
+    },
+  },
 ];
 
-/** Starts a Deployment with a Service, and gets a page through the Service's address. */
+/** Starts a web server, and gets its page by its name through the ingress, from outside of the node. */
 export async function runPageJob(host: Host): Promise<void> {
-  const kubectl = (...argv: string[]) => host.run("k8s", "kubectl", ...argv);
   await host.writeFile("/root/page.yaml", manifest.map((object) => stringify(object)).join("---\n"));
-  await kubectl("apply", "-f", "/root/page.yaml");
-  const rollout = ["k8s", "kubectl", "rollout", "status", `deployment/${name}`, "--timeout=120s"];
-  const { exitCode, stderr } = await host.tryRun(rollout, { timeoutMs: 130_000 });
-  if (exitCode !== 0)
-    throw new Error(`the pod did not start: ${stderr}\n${(await kubectl("describe", "pods")).stdout}`);
-  const { stdout: address } = await kubectl("get", "service", name, "-o", "jsonpath={.spec.clusterIP}");
-  const { stdout: page } = await host.run(
-    "curl",
-    "-sS",
-    "--max-time",
-    "10",
-    "--retry",
-    "5",
-    "--retry-all-errors",
-    `http://${address.trim()}/`,
-  );
-  console.log(`Page fetched from Service ${name} at ${address.trim()}:\n${page.trimEnd()}`);
+  await kubectl(host, "apply", "-f", "/root/page.yaml");
+  const service = ["--namespace=kube-system", "service/cilium-ingress"];
+  await kubectl(host, "wait", ...service, "--for=create", "--timeout=110s");
+  const address = `${host.address}:${await kubectl(host, "get", ...service, "-o", "jsonpath={.spec.ports[0].nodePort}")}`;
+  const curl = ["curl", "-fsS", "--noproxy", "*", "--max-time", "1", "--connect-to", `::${address}`, hostName];
+  const { stdout } = await until(() => host.network.run(...curl).catch(() => undefined), {
+    ...{ what: "the page", timeoutMs: 180_000, everyMs: 250 },
+  }).catch(async (cause: unknown) => {
+    throw new Error(`${hostName} does not answer at ${address}\n${await kubectl(host, "get", "pods", "-A")}`, {
+      cause,
+    });
+  });
+  console.log(`Page fetched from http://${hostName} through the ingress at ${address}:\n${stdout.trimEnd()}`);
 }
