@@ -75,6 +75,7 @@ export default defineConfig({
           include: ["test/machine/**/*.test.ts"],
           testTimeout: 1_200_000,
           hookTimeout: 1_200_000,
+          expect: expectOptions,
           maxWorkers: 1,
         },
       },

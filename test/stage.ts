@@ -1,6 +1,6 @@
 import { mkdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import type { FeatureImage } from "@k8sd/k8sd/features/images.ts";
+import { type FeatureImage, featureImages } from "@k8sd/k8sd/features/images.ts";
 import { execa } from "execa";
 import { stageSnap } from "../snap/stage.ts";
 import { type Components, ensureComponents } from "./kubernetes/ensure-components.ts";
@@ -24,6 +24,8 @@ export interface Staged {
   /** Environment in which `stagedForTests` returns the same result. */
   readonly env: Readonly<Record<string, string>>;
 }
+
+export const allImages = Object.keys(featureImages) as readonly FeatureImage[];
 
 const repository = join(import.meta.dirname, "..");
 const variable = "K8SD_STAGED";

@@ -1,10 +1,13 @@
 import { join } from "node:path";
 import { becomesReady, bootstrap, k8s, kubectl } from "../expect-node.ts";
 import { killGroup } from "../hosts/exec.ts";
+import { connectNetworks } from "../hosts/network.ts";
 import type { Host } from "../hosts/types.ts";
 import { webImage } from "../kubernetes/images/names.ts";
-import { createNode } from "../node.ts";
-import { stage } from "../stage.ts";
+import { createNode, createNodeNetwork } from "../node.ts";
+import { joins, joinToken } from "../scenarios/join/nodes.ts";
+import { fieldOf, startPod } from "../scenarios/join/pods.ts";
+import { allImages, stage } from "../stage.ts";
 import { type Figure, figure } from "./result.ts";
 
 const features = ["dns", "local-storage", "metrics-server", "load-balancer", "gateway", "ingress"] as const;
@@ -52,13 +55,12 @@ const objects = [
 
 /** Measures how soon each feature works, its memory, and the network of Pods beside a plain bridge. */
 export async function benchFeatures(): Promise<readonly Figure[]> {
-  const images = ["coredns", "local-path-provisioner", "busybox", "metrics-server"] as const;
-  const traffic = ["metallb-controller", "metallb-speaker", "traefik"] as const;
-  const repository = join(import.meta.dirname, "..", "..");
-  await using host = await createNode({
-    staged: await stage({ kubernetes: true, images: [...images, ...traffic] }),
-    binds: [{ from: repository, to: "/opt/k8sd", readOnly: true }],
-  });
+  const staged = await stage({ kubernetes: true, images: allImages });
+  const binds = [{ from: join(import.meta.dirname, "..", ".."), to: "/opt/k8sd", readOnly: true }];
+  await using near = await createNodeNetwork(staged, { name: "near" });
+  await using far = await createNodeNetwork(staged, { name: "far", ipv4Subnet: "10.78.0.0/24" });
+  await connectNetworks(near, far);
+  await using host = await createNode({ staged, binds, network: near });
   await bootstrap(host);
   await becomesReady(host);
   const bare = await memoryOf(host);
@@ -75,7 +77,25 @@ export async function benchFeatures(): Promise<readonly Figure[]> {
   figures.push(figure("memory in use with all features", idle.anonymous, "MiB", { goal }));
   // The kernel frees these pages when programs need memory, and `free` counts them as available.
   figures.push(figure("pages of program files beside it", idle.files, "MiB"));
-  return [...figures, ...(await measureNetwork(host))];
+  const { plain, figures: onNode } = await measureNetwork(host);
+  await using routed = await createNode({ staged, binds, network: near, name: "routed" });
+  await using tunnel = await createNode({ staged, binds, network: far, name: "tunnel" });
+  for (const worker of [routed, tunnel]) {
+    await joins(worker, worker.name, await joinToken(host, "--worker"));
+    await startPod(host, worker.name, worker.name, "sleep", "36000");
+  }
+  // The Pods of features start on the new nodes.
+  await new Promise((resolve) => setTimeout(resolve, idleMs / 2));
+  const client = await podOn(host, "client", host);
+  figures.push(...onNode);
+  for (const worker of [routed, tunnel]) {
+    const server = await podOn(worker, worker.name, host);
+    using _server = await serve(server, client);
+    figures.push(
+      ...compared(`Pod to Pod of another node, ${worker.name}`, await load(client, "tcp", server.address), plain),
+    );
+  }
+  return figures;
 }
 
 /** @returns milliseconds until the status says that the feature works */
@@ -106,25 +126,39 @@ interface Load {
   readonly mebibytes: number;
 }
 
-async function measureNetwork(host: Host): Promise<readonly Figure[]> {
-  await host.writeFile("/tmp/objects.json", JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
-  await kubectl(host, "apply", "-f", "/tmp/objects.json");
-  await kubectl(host, "wait", "pod/server", "pod/client", "--for=condition=Ready", "--timeout=180s");
-  const field = (kind: string, name: string, path: string, ...more: string[]) =>
-    kubectl(host, "get", kind, name, ...more, "-o", `jsonpath={${path}}`);
-  const [server, client] = [
-    await field("pod", "server", ".status.podIP"),
-    await field("pod", "client", ".status.podIP"),
-  ];
-  const inNetwork = (network: string, ...argv: string[]): readonly string[] => [
-    ...["nsenter", `--net=/run/netns/${network}`, "/snap/k8s/current/bin/node", "/opt/k8sd/test/bench/pod-load.ts"],
-    ...argv,
-  ];
-  const networkOf = async (address: string): Promise<string> => {
-    const script = `for n in $(ls /run/netns); do ip netns exec $n ip -4 -o addr | grep -q ' ${address}/' && echo $n; done; true`;
-    return (await host.run("sh", "-c", script)).stdout.trim();
-  };
-  const [from, to] = [await networkOf(client), await networkOf(server)];
+/** A network namespace. */
+interface Place {
+  readonly host: Host;
+  readonly namespace: string;
+  readonly address: string;
+}
+
+async function podOn(host: Host, name: string, controlPlane: Host): Promise<Place> {
+  const address = await fieldOf(controlPlane, "pod", name, ".status.podIP");
+  const script = `for n in $(ls /run/netns); do ip netns exec $n ip -4 -o addr | grep -q ' ${address}/' && echo $n; done; true`;
+  return { host, address, namespace: (await host.run("sh", "-c", script)).stdout.trim() };
+}
+
+const enter = ({ namespace }: Place) => ["nsenter", `--net=/run/netns/${namespace}`];
+const podLoad = ["/snap/k8s/current/bin/node", "/opt/k8sd/test/bench/pod-load.ts"];
+
+const load = async (from: Place, ...argv: string[]): Promise<Load> =>
+  JSON.parse((await from.host.run(...enter(from), ...podLoad, ...argv)).stdout) as Load;
+
+/** Starts the servers, and waits until the client reaches them. */
+async function serve(server: Place, client: Place): Promise<Disposable> {
+  const child = server.host.spawn([...enter(server), ...podLoad, "serve"]);
+  const listens = `for i in $(seq 300); do (exec 3<>/dev/tcp/${server.address}/7001) 2>/dev/null && exit; sleep 0.1; done; exit 1`;
+  await client.host.run(...enter(client), "bash", "-c", listens);
+  return { [Symbol.dispose]: () => killGroup(child) };
+}
+
+const compared = (name: string, { mebibytes, p50 }: Load, plain: Load): readonly Figure[] => [
+  figure(`${name}, one connection`, mebibytes, "MiB/s", { reference: plain.mebibytes }),
+  figure(`${name}, there and back`, p50, "ms", { reference: plain.p50 }),
+];
+
+async function measureBridge(host: Host): Promise<Load> {
   const bridge = [
     "ip link add bench0 type bridge && ip link set bench0 up",
     ...["a 1", "b 2"].flatMap((each) => {
@@ -137,32 +171,30 @@ async function measureNetwork(host: Host): Promise<readonly Figure[]> {
     }),
   ];
   await host.run("sh", "-ec", bridge.join("\n"));
-  const servers = [to, "bench-b"].map((network) => host.spawn(inNetwork(network, "serve")));
-  try {
-    const run = async (network: string, ...argv: string[]): Promise<Load> =>
-      JSON.parse((await host.run(...inNetwork(network, ...argv))).stdout) as Load;
-    for (const [network, address] of [
-      [from, server],
-      ["bench-a", "192.0.2.2"],
-    ]) {
-      const listens = `for i in $(seq 300); do (exec 3<>/dev/tcp/${address}/7001) 2>/dev/null && exit; sleep 0.1; done; exit 1`;
-      await host.run("nsenter", `--net=/run/netns/${network}`, "bash", "-c", listens);
-    }
-    const plain = await run("bench-a", "tcp", "192.0.2.2");
-    const pods = await run(from, "tcp", server);
-    const names = await run(from, "dns", "10.152.183.10", "server.default.svc.cluster.local");
-    const direct = await run(from, "http", await field("service", "server", ".spec.clusterIP"), "bench.test");
-    const ingress = await field("service", "cilium-ingress", ".spec.clusterIP", "--namespace=kube-system");
-    const passed = await run(from, "http", ingress, "bench.test");
-    return [
-      figure("DNS queries of a Pod", names.perSecond, "1/s"),
-      figure("DNS query, 99 %", names.p99, "ms"),
-      figure("Pod to Pod, one connection", pods.mebibytes, "MiB/s", { reference: plain.mebibytes }),
-      figure("Pod to Pod, there and back", pods.p50, "ms", { reference: plain.p50 }),
-      figure("requests to a Service", direct.perSecond, "1/s"),
-      figure("requests through the ingress", passed.perSecond, "1/s", { reference: direct.perSecond }),
-    ];
-  } finally {
-    for (const each of servers) killGroup(each);
-  }
+  const client = { host, namespace: "bench-a", address: "192.0.2.1" };
+  const server = { host, namespace: "bench-b", address: "192.0.2.2" };
+  using _server = await serve(server, client);
+  return await load(client, "tcp", server.address);
+}
+
+async function measureNetwork(host: Host): Promise<{ readonly plain: Load; readonly figures: readonly Figure[] }> {
+  await host.writeFile("/tmp/objects.json", JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
+  await kubectl(host, "apply", "-f", "/tmp/objects.json");
+  await kubectl(host, "wait", "pod/server", "pod/client", "--for=condition=Ready", "--timeout=180s");
+  const [server, client] = [await podOn(host, "server", host), await podOn(host, "client", host)];
+  const plain = await measureBridge(host);
+  using _server = await serve(server, client);
+  const pods = await load(client, "tcp", server.address);
+  const names = await load(client, "dns", "10.152.183.10", "server.default.svc.cluster.local");
+  const direct = await load(client, "http", await fieldOf(host, "service", "server", ".spec.clusterIP"), "bench.test");
+  const ingress = await fieldOf(host, "--namespace=kube-system", "service/cilium-ingress", ".spec.clusterIP");
+  const passed = await load(client, "http", ingress, "bench.test");
+  const figures = [
+    figure("DNS queries of a Pod", names.perSecond, "1/s"),
+    figure("DNS query, 99 %", names.p99, "ms"),
+    figure("requests to a Service", direct.perSecond, "1/s"),
+    figure("requests through the ingress", passed.perSecond, "1/s", { reference: direct.perSecond }),
+    ...compared("Pod to Pod", pods, plain),
+  ];
+  return { plain, figures };
 }

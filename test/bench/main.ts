@@ -8,6 +8,7 @@ import { benchMesh } from "./mesh.ts";
 import { benchPki } from "./pki.ts";
 import { type Figure, table } from "./result.ts";
 import { benchSoak } from "./soak.ts";
+import { benchUpgrade } from "./upgrade.ts";
 
 /** `pnpm bench NAME [--json FILE]` prints figures with their goals, and exits with 1 when a goal is missed. */
 const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
@@ -18,6 +19,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   mesh: benchMesh,
   pki: benchPki,
   soak: benchSoak,
+  upgrade: benchUpgrade,
 };
 
 const { positionals, values } = parseArgs({ allowPositionals: true, options: { json: { type: "string" } } });

@@ -89,6 +89,6 @@ function compareSnapshots(before: HostSnapshot, after: HostSnapshot): string[] {
 }
 
 /** Returns the differences between a host and an earlier snapshot of it. */
-export async function scanHost(host: Host, before: HostSnapshot): Promise<string[]> {
+export async function scanHost(host: Pick<Host, "snapshot">, before: HostSnapshot): Promise<string[]> {
   return compareSnapshots(before, await host.snapshot());
 }

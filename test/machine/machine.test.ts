@@ -36,7 +36,7 @@ describe.skipIf(reason !== undefined)("machines whose kernel has loaded no modul
   beforeAll(async () => {
     const staged = await stagedForTests();
     network = await createNodeNetwork(staged);
-    machine = await prepareMachines(staged, network, new AbortController().signal);
+    machine = (await prepareMachines(staged, network, new AbortController().signal)).node;
     a = await machine("a");
   });
   afterAll(async () => {

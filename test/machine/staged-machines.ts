@@ -8,7 +8,14 @@ import { makeDrive, obtainRootImage } from "./disk-images.ts";
 import { obtainKernel } from "./kernel.ts";
 import { createMachine, type Machine } from "./machine.ts";
 
-/** Prepares the kernel, Debian and the staged tree. @returns a function that boots a machine with k8sd installed */
+const moveDrive = `systemctl is-system-running --wait || :
+systemctl stop snap-k8s-current.mount
+rm -r /snap
+sed -i 's|/snap/k8s/current|/media|' /etc/fstab
+systemctl daemon-reload
+systemctl start media.mount`;
+
+/** Prepares the kernel, Debian and the staged tree. */
 export async function prepareMachines(staged: Staged, network: Network, signal: AbortSignal) {
   const report = (line: string): void => console.error(line);
   const manifest = await readManifest(join(import.meta.dirname, "../../snap/components.yaml"));
@@ -19,15 +26,24 @@ export async function prepareMachines(staged: Staged, network: Network, signal: 
   const usr = staged.usrLayers.at(-1) ?? "/usr";
   const tree = join(network.dir, "tree.ext4");
   await makeDrive(staged.snap, tree, "k8s", signal);
-  return async (name: string): Promise<Machine> => {
+  async function boot(name: string, prepare: (machine: Machine) => Promise<unknown>): Promise<Machine> {
     const machine = await createMachine({ name, network, kernel: kernel.program, root, tree, usr });
     try {
-      await machine.run("ln", "-s", "/snap/k8s/current/bin/k8s", "/usr/local/bin/k8s");
-      await installDaemon(machine, staged);
+      await prepare(machine);
       return machine;
     } catch (error) {
       await machine[Symbol.asyncDispose]();
       throw error;
     }
+  }
+  return {
+    /** Boots a machine with k8sd installed. */
+    node: (name: string) =>
+      boot(name, async (machine) => {
+        await machine.run("ln", "-s", "/snap/k8s/current/bin/k8s", "/usr/local/bin/k8s");
+        await installDaemon(machine, staged);
+      }),
+    /** Boots a machine without k8sd, which has the staged tree at /media. */
+    empty: (name: string) => boot(name, (machine) => machine.run("sh", "-ec", moveDrive)),
   };
 }

@@ -87,6 +87,7 @@ export async function readDriverSettings(host: Host): Promise<DriverSettings> {
 /**
  * Creates a volume as the driver for CephFS does, and mounts it on each host with ceph-fuse, as the driver does with the mounter
  * "fuse".
+ * @returns its path in the file system
  */
 export async function mountVolume(name: string, directory: string, settings: DriverSettings, hosts: readonly Host[]) {
   const { monitors, user, key, conf, fsName } = settings;
@@ -107,4 +108,5 @@ export async function mountVolume(name: string, directory: string, settings: Dri
     const options = ["-r", path, "-o", "nonempty", `--client_mds_namespace=${fsName}`];
     await runCeph(host, "ceph-fuse", directory, ...all, ...options);
   }
+  return path;
 }

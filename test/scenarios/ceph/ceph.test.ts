@@ -92,4 +92,16 @@ describe.skipIf(reason !== undefined)("k8s connect-external-ceph beside a real C
     expect((await host.run("cat", "/mnt/again/note")).stdout).toBe("remember\n");
     await host.run("umount", "/mnt/again");
   });
+
+  test("takes MicroK8s' flags for the pool, and a user with rights for that pool alone", async () => {
+    await kubectl(host, "delete", "storageclass", "--all");
+    expect(await connect("--rbd-pool", "own_pool", "--rbd-pool-auto-create")).toMatchObject({ exitCode: 0 });
+    const rights = ["mon", "profile rbd", "osd", "profile rbd pool=own_pool"];
+    await runCeph(host, "ceph", "auth", "get-or-create", "client.disks", ...rights, "-o", "/root/disks.keyring");
+    const flags = ["--keyring", "/root/disks.keyring", "--rbd-pool", "own_pool", "--no-rbd-pool-auto-create"];
+    expect(await connect(...flags)).toEqual({
+      exitCode: 0,
+      output: expect.stringContaining("StorageClass ceph-rbd for"),
+    });
+  });
 });

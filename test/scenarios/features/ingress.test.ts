@@ -7,7 +7,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { fieldOf } from "../join/pods.ts";
-import { apply, featureMessages, leavesNothing, reads, webServer } from "./visitor.ts";
+import { apply, featureMessages, leavesNothing, reads, routes, webServer } from "./visitor.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -19,34 +19,6 @@ cluster-config:
   ingress: { enabled: true }
   gateway: { enabled: true }
 `;
-const backend = { service: { name: "web", port: { number: 80 } } };
-const routes = [
-  {
-    apiVersion: "networking.k8s.io/v1",
-    kind: "Ingress",
-    metadata: { name: "web" },
-    spec: {
-      ingressClassName: "cilium",
-      rules: [{ host: "ingress.test", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }],
-    },
-  },
-  {
-    apiVersion: "gateway.networking.k8s.io/v1",
-    kind: "Gateway",
-    metadata: { name: "web" },
-    spec: { gatewayClassName: "ck-gateway", listeners: [{ name: "http", protocol: "HTTP", port: 80 }] },
-  },
-  {
-    apiVersion: "gateway.networking.k8s.io/v1",
-    kind: "HTTPRoute",
-    metadata: { name: "web" },
-    spec: {
-      parentRefs: [{ name: "web" }],
-      hostnames: ["gateway.test"],
-      rules: [{ backendRefs: [{ name: "web", port: 80 }] }],
-    },
-  },
-];
 
 describe.skipIf(reason !== undefined)("ingress and gateway", () => {
   let network: Network;
@@ -132,5 +104,17 @@ describe.skipIf(reason !== undefined)("ingress and gateway", () => {
     expect(await kubectl(host, "get", "ingress,gateway,httproute", "-o", "name")).toBe(
       "ingress.networking.k8s.io/web\ngateway.gateway.networking.k8s.io/web\nhttproute.gateway.networking.k8s.io/web\n",
     );
+  });
+
+  test("delete those objects and their types with --purge, after naming them", async () => {
+    const asked = await k8s(host, ["disable", "gateway", "--purge"]);
+    expect(asked.stderr).toContain(
+      "  Gateway default/web\n  HTTPRoute default/web\nError: cannot ask for confirmation",
+    );
+    expect((await k8s(host, ["disable", "gateway", "--purge", "--dry-run"])).exitCode).toBe(0);
+    expect(await kubectl(host, "get", "httproute", "-o", "name")).toContain("/web");
+    await host.run("k8s", "disable", "gateway", "--purge", "--yes");
+    await expect.poll(() => kubectl(host, "get", "crd", "-o", "name"), { interval: 1_000 }).not.toContain("gateway");
+    expect(await kubectl(host, "get", "ingress", "-o", "name")).toContain("/web");
   });
 });

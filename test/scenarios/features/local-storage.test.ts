@@ -6,6 +6,7 @@ import type { Host } from "../../hosts/types.ts";
 import { webImage } from "../../kubernetes/images/names.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
+import { ledgerSet } from "./workloads.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -83,31 +84,7 @@ describe.skipIf(reason !== undefined)("local-storage", () => {
   });
 
   test("each replica of a StatefulSet keeps its own volume", async () => {
-    const labels = { app: "ledger" };
-    const template = {
-      metadata: { labels },
-      spec: {
-        terminationGracePeriodSeconds: 1,
-        containers: [
-          {
-            name: "shell",
-            image: webImage,
-            imagePullPolicy: "IfNotPresent",
-            command: ["sh", "-c", "hostname >> /data/names; exec sleep 36000"],
-            volumeMounts: [{ name: "data", mountPath: "/data" }],
-          },
-        ],
-      },
-    };
-    await apply({
-      apiVersion: "apps/v1",
-      kind: "StatefulSet",
-      metadata: { name: "ledger" },
-      spec: {
-        ...{ replicas: 3, serviceName: "ledger", selector: { matchLabels: labels }, template },
-        volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim.spec }],
-      },
-    });
+    await apply(ledgerSet());
     await kubectl(host, "rollout", "status", "statefulset/ledger", "--timeout=240s");
     await kubectl(host, "delete", "pod", "ledger-1");
     await kubectl(host, "rollout", "status", "statefulset/ledger", "--timeout=240s");

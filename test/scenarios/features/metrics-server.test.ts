@@ -2,9 +2,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
+import { busyDeployment } from "./workloads.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -28,33 +28,10 @@ describe.skipIf(reason !== undefined)("metrics-server", () => {
   });
 
   test("lets an autoscaler add Pods to a busy Deployment", async () => {
-    const labels = { app: "busy" };
-    const container = {
-      ...{ name: "shell", image: webImage, imagePullPolicy: "IfNotPresent" },
-      command: ["sh", "-c", "while :; do :; done"],
-      resources: { requests: { cpu: "20m" }, limits: { cpu: "100m" } },
-    };
-    const spec = { terminationGracePeriodSeconds: 1, containers: [container] };
-    const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "busy" };
-    const target = { type: "Utilization", averageUtilization: 50 };
-    const items = [
-      {
-        apiVersion: "apps/v1",
-        kind: "Deployment",
-        metadata: { name: "busy" },
-        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
-      },
-      {
-        apiVersion: "autoscaling/v2",
-        kind: "HorizontalPodAutoscaler",
-        metadata: { name: "busy" },
-        spec: {
-          ...{ scaleTargetRef, minReplicas: 1, maxReplicas: 2 },
-          metrics: [{ type: "Resource", resource: { name: "cpu", target } }],
-        },
-      },
-    ];
-    await host.writeFile("/tmp/objects.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    await host.writeFile(
+      "/tmp/objects.json",
+      JSON.stringify({ apiVersion: "v1", kind: "List", items: busyDeployment }),
+    );
     await kubectl(host, "apply", "-f", "/tmp/objects.json");
     const replicas = () => kubectl(host, "get", "deployment", "busy", "-o", "jsonpath={.spec.replicas}");
     await expect.poll(replicas, { timeout: 300_000, interval: 1_000 }).toBe("2");

@@ -3,7 +3,7 @@ import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode } from "../../node.ts";
-import { stagedForTests } from "../../stage.ts";
+import { allImages, stagedForTests } from "../../stage.ts";
 import { featureMessages, leavesNothing } from "./visitor.ts";
 
 const reason = hostsUnavailable();
@@ -22,9 +22,7 @@ const restless =
 describe.skipIf(reason !== undefined)("all features", () => {
   let host: Host;
   beforeAll(async () => {
-    const images = ["coredns", "local-path-provisioner", "busybox", "metrics-server"] as const;
-    const traffic = ["metallb-controller", "metallb-speaker", "traefik"] as const;
-    host = await createNode({ staged: await stagedForTests({ images: [...images, ...traffic] }) });
+    host = await createNode({ staged: await stagedForTests({ images: allImages }) });
     const balancer = "load-balancer: { enabled: false, cidrs: [10.77.0.200/32] }";
     await bootstrap(host, `cluster-config: { network: { enabled: true }, ${balancer} }`);
     await becomesReady(host);
@@ -40,7 +38,7 @@ describe.skipIf(reason !== undefined)("all features", () => {
   async function work(): Promise<void> {
     const messages = async () => (await featureMessages(host, ...features)).map((message) => message?.split(" ")[0]);
     const all = features.map(() => expect.stringMatching(/^enabled,?$/));
-    await expect.poll(messages, { timeout: 480_000, interval: 1_000 }).toEqual(all);
+    await expect.poll(messages, { timeout: 480_000, interval: 3_000 }).toEqual(all);
   }
   async function versions(): Promise<string> {
     const types = (await kubectl(host, "api-resources", "--verbs=list", "-o", "name")).trim().split("\n");
@@ -56,8 +54,11 @@ describe.skipIf(reason !== undefined)("all features", () => {
       await change("enable");
       await work();
       await change("disable");
-      await expect.poll(() => kubectl(host, "get", "nodes").catch(() => ""), { timeout: 120_000 }).not.toBe("");
+      await expect
+        .poll(() => kubectl(host, "get", "nodes").catch(() => ""), { timeout: 120_000, interval: 2_000 })
+        .not.toBe("");
       for (const feature of [...features, "traefik"]) await leavesNothing(host, feature);
+      await expect.poll(() => kubectl(host, "get", "crd", "-o", "name"), { interval: 3_000 }).toBe("");
     },
     roundMs,
   );

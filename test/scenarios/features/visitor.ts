@@ -39,11 +39,42 @@ export const webServer = [
   },
 ];
 
+const backend = { service: { name: "web", port: { number: 80 } } };
+/** ingress.test and gateway.test lead to the web server. */
+export const routes = [
+  {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "Ingress",
+    metadata: { name: "web" },
+    spec: {
+      ingressClassName: "cilium",
+      rules: [{ host: "ingress.test", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }],
+    },
+  },
+  {
+    apiVersion: "gateway.networking.k8s.io/v1",
+    kind: "Gateway",
+    metadata: { name: "web" },
+    spec: { gatewayClassName: "ck-gateway", listeners: [{ name: "http", protocol: "HTTP", port: 80 }] },
+  },
+  {
+    apiVersion: "gateway.networking.k8s.io/v1",
+    kind: "HTTPRoute",
+    metadata: { name: "web" },
+    spec: {
+      parentRefs: [{ name: "web" }],
+      hostnames: ["gateway.test"],
+      rules: [{ backendRefs: [{ name: "web", port: 80 }] }],
+    },
+  },
+];
+
 /** Creates the objects and waits for the Pod `web`. */
 export async function apply(host: Host, items: readonly object[]): Promise<void> {
   await host.writeFile("/tmp/objects.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
   await kubectl(host, "wait", "serviceaccount/default", "--for=create", "--timeout=110s");
-  await kubectl(host, "apply", "-f", "/tmp/objects.json");
+  // For its own validation, kubectl downloads all schemas, which can take too long on a busy machine.
+  await kubectl(host, "apply", "--validate=false", "-f", "/tmp/objects.json");
   await kubectl(host, "wait", "pod/web", "--for=condition=Ready", "--timeout=180s");
 }
 
@@ -56,7 +87,7 @@ export async function reads(visitor: Host, url: string, address: string, says: s
     const { stdout, stderr } = await visitor.tryRun(argv);
     return stdout + stderr;
   };
-  await expect.poll(visit, { timeout: 120_000, interval: 1_000, message: `${url} at ${address}` }).toContain(says);
+  await expect.poll(visit, { timeout: 120_000, interval: 3_000, message: `${url} at ${address}` }).toContain(says);
 }
 
 /** The messages of some features in the status. */
@@ -73,5 +104,5 @@ export async function leavesNothing(host: Host, feature: string): Promise<void> 
     "roles,rolebindings,clusterroles,clusterrolebindings,ingressclasses",
   ].join(",");
   const left = () => kubectl(host, "get", kinds, "--all-namespaces", "-l", `k8sd.io/feature=${feature}`, "-o", "name");
-  await expect.poll(left, { timeout: 180_000, interval: 1_000, message: feature }).toBe("");
+  await expect.poll(left, { timeout: 180_000, interval: 3_000, message: feature }).toBe("");
 }

@@ -133,7 +133,9 @@ describe.skipIf(reason !== undefined)("the snap", () => {
 
   test("leaves its cluster when it is removed", async () => {
     await snap(b, "remove", "--purge", "k8s");
-    expect(await kubectl(a.node, "get", "nodes", "-o", "name"), await snap(b, "tasks", "--last=remove")).toBe("node/a\n");
+    expect(await kubectl(a.node, "get", "nodes", "-o", "name"), await snap(b, "tasks", "--last=remove")).toBe(
+      "node/a\n",
+    );
     expect((await k8s(a.node, ["status", "--nodes"])).stdout).not.toContain(b.host.address);
   });
 

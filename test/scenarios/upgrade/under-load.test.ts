@@ -1,17 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { UpgradeStatus } from "@k8sd/api-types";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
+import { becomesReady, k8s, kubectl } from "../../expect-node.ts";
 import { hit } from "../../faults/victim.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
-import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
-import { createNodeNetwork } from "../../node.ts";
-import { stagedForTests } from "../../stage.ts";
-import { etcdConfig, joins, joinToken } from "../join/nodes.ts";
 import { findLost, startApiClient } from "./api-client.ts";
-import { createReleaseHost, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
+import { releaseOf } from "./release-host.ts";
+import { createUpgradableCluster } from "./upgradable-cluster.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -20,30 +16,8 @@ const names: readonly string[] = ["n1", "n2", "n3", "w1", "w2"];
 const within = { timeout: 300_000, interval: 1_000 };
 const upgradeMs = 2_400_000;
 
-/** A web server whose disruption budget allows one of three Pods to be missing. */
-const web = `
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 3
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      terminationGracePeriodSeconds: 1
-      containers: [{ name: web, image: "${webImage}" }]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: web }
-spec:
-  minAvailable: 2
-  selector: { matchLabels: { app: web } }
-`;
-
 describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control planes and two workers", () => {
-  let network: Network | undefined;
+  const open = new AsyncDisposableStack();
   let hosts: readonly Host[] = [];
   const at = (name: string): Host => {
     const host = hosts[names.indexOf(name)];
@@ -53,27 +27,9 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
   const controlPlanes = (): readonly Host[] => hosts.slice(0, 3);
 
   beforeAll(async () => {
-    const staged = await stagedForTests();
-    const earlier = await stageEarlierPrograms(staged);
-    const lan = await createNodeNetwork(staged);
-    network = lan;
-    hosts = await Promise.all(
-      names.map((name) => createReleaseHost({ name, staged: earlier, network: lan, version: "0.1.0" })),
-    );
-    await bootstrap(at("n1"), `${etcdConfig}cluster-config: { network: { enabled: true } }\n`);
-    for (const name of ["n2", "n3"]) await joins(at(name), name, await joinToken(at("n1"), name));
-    const token = await joinToken(at("n1"), "--worker", "--uses", "2");
-    await Promise.all(["w1", "w2"].map((name) => joins(at(name), name, token)));
-    for (const host of hosts) await becomesReady(host);
-    const applied = await k8s(at("n1"), ["kubectl", "apply", "-f", "-"], { stdin: web });
-    expect(applied.exitCode, applied.stderr).toBe(0);
-    await kubectl(at("n1"), "rollout", "status", "deployment/web", "--timeout=110s");
-    for (const host of hosts) await stageRelease(host, staged.snap, "0.2.0");
+    ({ hosts } = open.use(await createUpgradableCluster(names.slice(3))));
   }, 1_200_000);
-  afterAll(async () => {
-    await Promise.all(hosts.map((host) => host[Symbol.asyncDispose]()));
-    await network?.[Symbol.asyncDispose]();
-  });
+  afterAll(() => open.disposeAsync());
 
   /** The state according to the first control plane that answers. */
   async function readStatus(): Promise<UpgradeStatus | undefined> {
@@ -86,11 +42,17 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
 
   const title = "loses no write and keeps the replicas of a Deployment, while k8sd is killed in each node's turn";
   test(title, { timeout: upgradeMs + 300_000 }, async () => {
-    const problems = async () => {
-      const { exitCode, stderr } = await k8s(at("n1"), ["upgrade", "plan"]);
-      return exitCode === 0 ? "" : stderr;
-    };
-    await expect.poll(problems, within).toBe("");
+    await kubectl(at("n1"), "cordon", "w1");
+    const [pod = ""] = (
+      await kubectl(at("n1"), "get", "pods", "--field-selector=spec.nodeName!=w1", "-o", "name")
+    ).split("\n");
+    await kubectl(
+      at("n1"),
+      "patch",
+      pod,
+      "-p",
+      JSON.stringify({ metadata: { finalizers: ["example.com/forgotten"] } }),
+    );
     const client = await startApiClient(at("w2"), controlPlanes());
     const begun = performance.now();
     let result: Awaited<ReturnType<typeof k8s>> | undefined;
@@ -108,7 +70,7 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
         const victims = state === "draining" ? controlPlanes() : [at(name)];
         await Promise.all(victims.map((host) => hit(host, "k8sd")));
       }
-      await sleep(500);
+      await sleep(1_500);
     }
     await applied;
     expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("is complete") });
@@ -134,6 +96,7 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
     await kubectl(at("n1"), "rollout", "status", "deployment/web", "--timeout=110s");
     const nodes = ["get", "nodes", "-o", "jsonpath={range .items[*]}{.status.nodeInfo.kubeletVersion}{' '}{end}"];
     expect(new Set((await kubectl(at("n1"), ...nodes)).trim().split(" ")).size).toBe(1);
-    expect(await kubectl(at("n1"), "get", "nodes", "-o", "jsonpath={.items[*].spec.unschedulable}")).toBe("");
+    const cordoned = ["get", "nodes", "--field-selector=spec.unschedulable=true", "-o", "name"];
+    expect(await kubectl(at("n1"), ...cordoned)).toBe("node/w1\n");
   });
 });

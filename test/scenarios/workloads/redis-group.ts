@@ -11,7 +11,7 @@ const repository = join(import.meta.dirname, "../../..");
 const page = join(repository, "docs/pebble.md");
 
 /** An election that failed is repeated after a minute. */
-export const settles = { timeout: 300_000, interval: 500 };
+export const settles = { timeout: 300_000, interval: 3_000 };
 
 const redisCli = "redis-cli --raw";
 const view = [
