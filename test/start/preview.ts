@@ -5,8 +5,8 @@ import { stage } from "../stage.ts";
 
 /** Longer than the work takes when the programs of Kubernetes are in the cache. */
 const warmMs = 10_000;
-/** Processor time for building Kubernetes where its releases cannot be downloaded. */
-const buildMinutes = 15;
+/** Processor time for building all programs where their releases cannot be downloaded. */
+const buildMinutes = 40;
 
 /** Waits for the programs of Kubernetes. When they are made for the first time, a node without them shows k8sd meanwhile. */
 export async function whileBuilding<T>(programs: Promise<T>): Promise<T> {

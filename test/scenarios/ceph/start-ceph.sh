@@ -45,3 +45,6 @@ ceph-osd -i 0
 
 ceph auth get-or-create "mds.$name" mon 'profile mds' mgr 'profile mds' mds 'allow *' osd 'allow *' >"$state/mds/ceph-$name/keyring"
 ceph-mds -i "$name"
+
+# The manager needs some seconds to load its module for volumes.
+timeout 300 sh -c 'until ceph fs volume ls >/dev/null 2>&1; do sleep 2; done'
