@@ -72,7 +72,8 @@ describe.skipIf(reason !== undefined)("a configuration change on a node with Kub
     const found = async () => (await kubectl(host, "get", "nodes", "-l", "rack=r1,disk=ssd", "-o", "name")).trim();
     await expect.poll(found, changesWithin).toBe("node/n1");
     await becomesReady(host);
-    expect(await host.readFile("/var/lib/kubelet/cpu_manager_state")).toContain('"static"');
+    // The Node stays Ready while kubelet starts.
+    await expect.poll(() => host.readFile("/var/lib/kubelet/cpu_manager_state"), changesWithin).toContain('"static"');
     await set("annotations=k8sd/v1alpha/args/kubelet=-");
     await expect.poll(found, changesWithin).toBe("");
     await becomesReady(host);
