@@ -11,6 +11,7 @@ import { type Entry, filesBelow } from "../snap/stage-files.ts";
 import { ensureComponents } from "../test/kubernetes/ensure-components.ts";
 import { buildPrograms } from "../test/stage.ts";
 import { packageDebian } from "./debian.ts";
+import { pinImages } from "./pin-images.ts";
 
 /** The release archive, or a Debian package with the same files. */
 type Format = "tar.gz" | "deb";
@@ -22,6 +23,8 @@ interface PackageOptions {
   readonly format?: Format;
   /** Paths of image archives that k8sd imports on each node, for nodes without a registry. */
   readonly images?: readonly string[];
+  /** The result of `pinImages`. Default: nodes pull images by tag. */
+  readonly digests?: readonly Entry[];
   /** False: install.sh downloads the upstream programs on each machine. */
   readonly components?: boolean;
   /** Programs of snap/components.yaml that replace others, such as those of an earlier release. */
@@ -64,7 +67,12 @@ export async function packageRelease(options: PackageOptions): Promise<string> {
     out: tree,
     ...(components ? { components: upstream.root } : {}),
     ...(node === undefined ? {} : { node }),
-    also: [...(await installerFiles()), ...(components ? [] : await downloadFiles(upstream.root)), ...images],
+    also: [
+      ...(await installerFiles()),
+      ...(components ? [] : await downloadFiles(upstream.root)),
+      ...images,
+      ...(options.digests ?? []),
+    ],
   });
   const sums = await sumsOf(tree);
   // Two builds of one version are two revisions, so that an upgrade never writes into the programs that run.
@@ -155,18 +163,21 @@ async function main(): Promise<void> {
       out: { type: "string" },
       deb: { type: "boolean", default: false },
       images: { type: "string" },
+      "images-by-tag": { type: "boolean", default: false },
       "without-components": { type: "boolean", default: false },
       architecture: { type: "string", default: process.arch },
     },
   });
   const { out, images, architecture } = values;
+  const report = (line: string) => process.stderr.write(`${line}\n`);
   const file = await packageRelease({
+    digests: values["images-by-tag"] ? [] : await pinImages(report),
     ...(out === undefined ? {} : { out }),
     ...(images === undefined ? {} : { images: await archivesIn(images) }),
     components: !values["without-components"],
     architecture,
     format: values.deb ? "deb" : "tar.gz",
-    report: (line) => process.stderr.write(`${line}\n`),
+    report,
   });
   process.stdout.write(`${file}\n`);
 }

@@ -3,6 +3,7 @@ import { readdir, readFile, rm } from "node:fs/promises";
 import { machine } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
+import { pinImages } from "../install/pin-images.ts";
 import { version as ownVersion } from "../packages/k8sd/src/version.ts";
 import { ensureComponents } from "../test/kubernetes/ensure-components.ts";
 import { buildPrograms } from "../test/stage.ts";
@@ -17,7 +18,7 @@ interface PackSnapOptions {
   readonly version?: string;
   /** False for a snap that is ready in seconds, and twice as large. */
   readonly compress?: boolean;
-  /** Files in place of those of the same name. */
+  /** Additional files, also in place of those of the same name. */
   readonly also?: readonly Entry[];
   readonly report: (line: string) => void;
 }
@@ -95,10 +96,11 @@ function snapYaml(definition: string, version: string, architecture: string): st
 }
 
 if (import.meta.main) {
-  const { values } = parseArgs({ options: { out: { type: "string" } } });
+  const { values } = parseArgs({ options: { out: { type: "string" }, "images-by-tag": { type: "boolean" } } });
   const report = (line: string) => process.stderr.write(`${line}\n`);
   try {
-    process.stdout.write(`${await packSnap({ ...values, report })}\n`);
+    const also = values["images-by-tag"] ? [] : await pinImages(report);
+    process.stdout.write(`${await packSnap({ ...values, also, report })}\n`);
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
     process.exitCode = 1;

@@ -27,9 +27,10 @@ export function findProgram(deps: CliDeps, name: string): string | undefined {
     .find(isExecutable);
 }
 
-function binOf({ env }: CliDeps): string {
-  return join(env.SNAP || "/snap/k8s/current", "bin");
-}
+/** The directory of this installation. */
+export const snapOf = ({ env }: CliDeps): string => env.SNAP || "/snap/k8s/current";
+
+const binOf = (deps: CliDeps): string => join(snapOf(deps), "bin");
 
 function isExecutable(file: string): boolean {
   try {

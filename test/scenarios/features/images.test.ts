@@ -1,16 +1,21 @@
+import { imageDigestsFile } from "@k8sd/k8sd/components/image-digests.ts";
+import { featureImages } from "@k8sd/k8sd/features/images.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { webImage } from "../../kubernetes/images/names.ts";
-import { createNode, createNodeNetwork } from "../../node.ts";
+import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../join/nodes.ts";
+import { apply, featureMessages } from "./visitor.ts";
+import { ledgerSet } from "./workloads.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
+const ctr = ["/snap/k8s/current/bin/ctr", "-a", "/run/containerd/containerd.sock", "-n", "k8s.io", "image"] as const;
 const imageOf = (tag: string): string => `registry.test/shop:${tag}`;
 
 describe.skipIf(reason !== undefined)("images from an archive", () => {
@@ -18,7 +23,7 @@ describe.skipIf(reason !== undefined)("images from an archive", () => {
   let founder: Host;
   let worker: Host;
   beforeAll(async () => {
-    const staged = await stagedForTests();
+    const staged = await stagedForTests({ images: ["coredns", "local-path-provisioner", "busybox"] });
     network = await createNodeNetwork(staged);
     const node = (name: string) => createNode({ staged, network, name });
     [founder, worker] = await Promise.all([node("n1"), node("w1")]);
@@ -32,20 +37,10 @@ describe.skipIf(reason !== undefined)("images from an archive", () => {
 
   /** Writes an archive with an image that no node has. */
   async function archiveOf(tag: string): Promise<string> {
-    const ctr = (...argv: string[]) =>
-      founder.run(
-        "/snap/k8s/current/bin/ctr",
-        "-a",
-        "/run/containerd/containerd.sock",
-        "-n",
-        "k8s.io",
-        "image",
-        ...argv,
-      );
     const path = `/root/shop-${tag}.tar`;
-    await ctr("tag", webImage, imageOf(tag));
-    await ctr("export", path, imageOf(tag));
-    await ctr("rm", "--sync", imageOf(tag));
+    await founder.run(...ctr, "tag", webImage, imageOf(tag));
+    await founder.run(...ctr, "export", path, imageOf(tag));
+    await founder.run(...ctr, "rm", "--sync", imageOf(tag));
     return path;
   }
   async function runs(name: string, image: string, node: string): Promise<void> {
@@ -66,8 +61,7 @@ describe.skipIf(reason !== undefined)("images from an archive", () => {
     await runs("old", imageOf("1"), "w1");
     await runs("new", imageOf("2"), "w1");
     await runs("own", imageOf("1"), "n1");
-    const ctr = ["/snap/k8s/current/bin/ctr", "-a", "/run/containerd/containerd.sock", "-n", "k8s.io"];
-    const { stdout } = await worker.run(...ctr, "image", "list", "--quiet", "name~=registry.test/shop@");
+    const { stdout } = await worker.run(...ctr, "list", "--quiet", "name~=registry.test/shop@");
     await runs("exact", stdout.trim().split("\n")[0] ?? "", "w1");
   });
 
@@ -81,6 +75,31 @@ describe.skipIf(reason !== undefined)("images from an archive", () => {
     for (const host of [founder, worker]) {
       const left = async () => (await host.run("ls", "-A", "/var/snap/k8s/common/images/shared")).stdout;
       await expect.poll(left, { timeout: 60_000 }).toBe("");
+      const images = async () => (await host.run(...ctr, "list", "name~=registry.test/shop")).stdout;
+      await expect.poll(images).not.toContain("pinned");
+      expect(await images()).toContain(imageOf("2"));
     }
+  });
+
+  test("serve features that name them by the digests of their registries", async () => {
+    const digest = `sha256:${"ab".repeat(32)}`;
+    const digests = Object.fromEntries(Object.values(featureImages).map((image) => [image, digest]));
+    for (const host of [founder, worker]) {
+      await host.writeFile(`/run/manifests/${imageDigestsFile}`, JSON.stringify(digests));
+      await host.run("mount", "--bind", "/run/manifests", "/snap/k8s/current/manifests");
+      await host.run("systemctl", "restart", "k8sd");
+      await waitForDaemon(host);
+    }
+    expect((await founder.run("k8s", "list-images")).stdout).toContain(`${featureImages.coredns}@${digest}\n`);
+    await founder.run("k8s", "enable", "dns", "local-storage");
+    await apply(founder, [ledgerSet()]);
+    const names = async () => (await k8s(founder, ["kubectl", "exec", "ledger-0", "--", "cat", "/data/names"])).stdout;
+    await expect.poll(names, { timeout: 240_000, interval: 2_000 }).toBe("ledger-0\n");
+    await expect.poll(() => featureMessages(founder, "dns"), { interval: 2_000 }).toEqual(["enabled at 10.152.183.10"]);
+    const used = await kubectl(founder, "get", "pods", "-n", "kube-system", "-o", "jsonpath={..spec..image}");
+    expect(used).toContain(`${featureImages.coredns}@${digest}`);
+    expect(await kubectl(founder, "get", "configmaps", "-A", "-o", "yaml")).toContain(
+      `${featureImages.busybox}@${digest}`,
+    );
   });
 });

@@ -6,6 +6,7 @@ import { namesIn, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
 import type { Host } from "../host/host.ts";
+import { readImageDigests } from "./image-digests.ts";
 
 export interface SideloadLog {
   info(fields: Readonly<Record<string, unknown>>, message: string): void;
@@ -15,12 +16,10 @@ export interface SideloadLog {
 export const archiveName = /\.(tar|tar\.gz|tgz|tar\.zst)$/;
 /** Names the archive of an image, so that its images can be listed. */
 const archiveLabel = "k8sd.io/archive";
-const labels = [
-  // kubelet sees only managed images.
-  "io.cri-containerd.image=managed",
-  // kubelet's garbage collection keeps pinned images, because a host without a registry cannot get them again.
-  "io.cri-containerd.pinned=pinned",
-];
+/** kubelet's garbage collection keeps pinned images, because a host without a registry cannot get them again. */
+const pinLabel = "io.cri-containerd.pinned";
+/** kubelet sees only managed images. */
+const labels = ["io.cri-containerd.image=managed", `${pinLabel}=pinned`];
 
 /** The imported archives with their images. */
 const importedArchives = z.record(
@@ -43,9 +42,12 @@ export type FailedImports = Map<string, Failure>;
 /** Each attempt reads the whole archive and writes to a disk that may be full. */
 const [retryMs, sharedRetryMs] = [600_000, 60_000];
 
-/** True when an archive that could not be imported is tried again. Somebody waits for those of `k8s images import`. */
+/** True for an archive of `k8s images import`. */
+const isShared = (name: string): boolean => name.includes("/");
+
+/** True when an archive that could not be imported is tried again. Somebody waits for a shared one. */
 export const isDue = (name: string, { at }: Failure): boolean =>
-  Date.now() - at >= (name.includes("/") ? sharedRetryMs : retryMs);
+  Date.now() - at >= (isShared(name) ? sharedRetryMs : retryMs);
 
 /** Paths of the archives below the directory of images. */
 export async function archivesIn({ images, sharedImages }: Machine["paths"]): Promise<readonly string[]> {
@@ -76,8 +78,11 @@ export async function importImages(
 ): Promise<void> {
   const archives = await archivesIn(paths);
   for (const name of failed.keys()) if (!archives.includes(name)) failed.delete(name);
-  if (archives.length === 0) return;
   const imported = readImported(await readTextOrEmpty(paths.importedImages));
+  // A person may delete another archive only to save space.
+  const removed = Object.keys(imported).filter((name) => isShared(name) && !archives.includes(name));
+  if (archives.length + removed.length === 0) return;
+  const save = () => writeFileAtomic({ path: paths.importedImages, content: JSON.stringify(imported), mode: 0o600 });
   const argv = [join(paths.bin, "ctr"), "--address", paths.containerd.socket, "--namespace", "k8s.io", "image"];
   const list = async (...filters: readonly string[]): Promise<readonly string[]> => {
     const { stdout } = await run([...argv, "list", "--quiet", ...filters], { signal });
@@ -85,13 +90,15 @@ export async function importImages(
   };
   const present = new Set(await list());
   /** kubelet looks for an image with a digest under exactly this name, which archives do not contain. */
-  const nameByDigest = async (filter: string): Promise<void> => {
+  const nameByDigest = async (image: string, digest: string): Promise<void> => {
+    const exact = `${image.replace(/:[^/:]*$/, "")}@${digest}`;
+    if (!present.has(exact)) await run([...argv, "tag", "--local", "--force", image, exact], { signal });
+  };
+  const nameByOwnDigests = async (filter: string): Promise<void> => {
     const { stdout } = await run([...argv, "list", filter], { signal });
     for (const line of stdout.split("\n").slice(1)) {
       const [image = "", , digest = ""] = line.split(/\s+/);
-      if (image.includes("@") || !digest.startsWith("sha256:")) continue;
-      const exact = `${image.replace(/:[^/:]*$/, "")}@${digest}`;
-      if (!present.has(exact)) await run([...argv, "tag", "--local", "--force", image, exact], { signal });
+      if (!image.includes("@") && digest.startsWith("sha256:")) await nameByDigest(image, digest);
     }
   };
   const importArchive = async (name: string, size: number, modified: number): Promise<void> => {
@@ -104,11 +111,22 @@ export async function importImages(
     await run(["sync", "-f", paths.containerd.rootDir], { signal, timeoutMs: importMs(size) });
     const [key = "", value = ""] = label.split("=");
     const filter = `labels."${key}"==${value}`;
-    if (name.includes("/")) await nameByDigest(filter);
+    if (isShared(name)) await nameByOwnDigests(filter);
     imported[name] = { size, modified, images: [...(await list(filter))] };
-    await writeFileAtomic({ path: paths.importedImages, content: JSON.stringify(imported), mode: 0o600 });
+    for (const image of imported[name].images) present.add(image);
+    await save();
     log.info({ archive: name }, "Imported images");
   };
+  const isOfArchive = (image: string): boolean =>
+    present.has(image) && Object.values(imported).some(({ images }) => images.includes(image));
+  for (const name of removed) {
+    const images = imported[name]?.images ?? [];
+    delete imported[name];
+    for (const image of images.filter((each) => present.has(each) && !isOfArchive(each))) {
+      await run([...argv, "label", image, `${pinLabel}=`], { signal });
+    }
+    await save();
+  }
   const problems: string[] = [];
   for (const name of archives) {
     // The import explains why it cannot read an archive.
@@ -128,6 +146,10 @@ export async function importImages(
       failed.set(name, { size, modified, at: Date.now(), reason: errorText(error) });
       problems.push(`${name}: ${errorText(error)}`);
     }
+  }
+  // An archive with one architecture has another digest than the registry's index, by which features name the image.
+  for (const [image, digest] of Object.entries(await readImageDigests(paths.manifests))) {
+    if (isOfArchive(image)) await nameByDigest(image, digest);
   }
   if (problems.length === 0) return;
   throw new AppError("unavailable", `cannot import all archives in ${paths.images}: ${problems.join("; ")}`, {

@@ -3,6 +3,7 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { errorReport } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
+import { type ImageDigests, readImageDigests, withDigests } from "../components/image-digests.ts";
 import { applyDefaults } from "../config/defaults.ts";
 import { withDnsAddress } from "../config/dns-address.ts";
 import { allFeatures, retiredFeatures } from "../features/all-features.ts";
@@ -22,7 +23,7 @@ export interface FeaturesDeps {
   readonly config: Pick<KnownConfig, "current">;
   readonly datastore: () => Promise<Datastore>;
   readonly kube: () => Promise<KubeClient>;
-  /** Directory with the features' type definitions. */
+  /** Directory with the features' type definitions, and the digests of their images. */
   readonly manifests: string;
   readonly log: Logger;
   readonly now: () => number;
@@ -115,7 +116,8 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Reconciler {
     }
     const facts = { config, ...(await readFacts(kube, signal)) };
     types ??= (await readTypes(deps.manifests, feature.typeDefinitions ?? [])).map(markedFor(feature));
-    const wanted = [...types, ...feature.objects(facts).map(markedFor(feature))];
+    const digests = await readImageDigests(deps.manifests);
+    const wanted = [...types, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
     await feature.refuse?.(kube, signal);
     const gone = await applyFeature(feature.name, wanted, { kube, records, compared }, signal);
     const observation = await feature.observe(facts, kube, withDeadline(signal, observeMs));
@@ -162,6 +164,12 @@ function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Re
     },
   };
 }
+
+/** Also replaces the images in templates that a ConfigMap holds as text. */
+const pinned = (objects: readonly Manifest[], digests: ImageDigests): readonly Manifest[] =>
+  JSON.parse(JSON.stringify(objects), (_key, value: unknown) =>
+    typeof value === "string" ? withDigests(value, digests) : value,
+  ) as Manifest[];
 
 const markedFor =
   ({ name }: Feature) =>
