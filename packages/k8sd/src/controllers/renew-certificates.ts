@@ -15,6 +15,7 @@ import {
   readPair,
   renewOwn,
   requestsOf,
+  requestWithNewKeys,
   writingCertificates,
 } from "../node/own-certificates.ts";
 import { nodeIdentityOf } from "../node/pki.ts";
@@ -22,8 +23,7 @@ import type { LocalNode } from "../node/record.ts";
 import type { IdentityStore } from "../node-db/identity.ts";
 import type { PeerClient } from "../peers/client.ts";
 import type { CertificateRow } from "../pki/certificate-table.ts";
-import { createCsr } from "../pki/csr.ts";
-import { generateKey, privateKeyPem, readPrivateKey } from "../pki/keys.ts";
+import { readPrivateKey } from "../pki/keys.ts";
 import { noNames, readSans, type SubjectAltNames } from "../pki/name-encoding.ts";
 import type { NodeIdentity } from "../pki/node-identity.ts";
 import { matchesKey } from "../pki/verify.ts";
@@ -166,7 +166,6 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
 
   /** Issues deleted certificates again, as far as the cluster has the keys of their CAs. */
   async function replaceDeleted(node: LocalNode, rows: readonly IssuedRow[], signal: AbortSignal): Promise<void> {
-    const at = new Date(now());
     if (node.spec.role !== "worker") {
       for (const row of rows) {
         // A certificate whose key alone is missing may have names of its own.
@@ -176,15 +175,10 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
       }
       return;
     }
-    for (const row of rows) {
-      const key = generateKey();
-      const request = createCsr(row.subject(nodeIdentityOf(node)), noNames, key);
-      const certificate = (await askControlPlane({ [row.name]: request }, signal))[`${row.name}-crt`];
-      if (certificate === undefined) continue;
-      const files = await filesOfPair(node, row, { certificate, key: privateKeyPem(key) }, { now: at });
-      for (const file of files) await writeFileAtomic(file);
-      report([row.name]);
-    }
+    const sign = (requests: Record<string, string>) => askControlPlane(requests, signal);
+    const { files, foreign } = await requestWithNewKeys(node, rows, sign, new Date(now()));
+    for (const file of files) await writeFileAtomic(file);
+    report(rows.filter((row) => !foreign.includes(row)).map(({ name }) => name));
   }
 
   async function askControlPlane(requests: Record<string, string>, signal: AbortSignal) {

@@ -186,6 +186,32 @@ export function authorityOf(secrets: SuppliedPki, name: AuthorityName): Authorit
   };
 }
 
+/**
+ * Gets certificates for new keys on a worker.
+ * @param sign asks a control plane
+ * @returns the files to write, and the certificates whose CA key the cluster does not have
+ */
+export async function requestWithNewKeys(
+  node: LocalNode,
+  rows: readonly IssuedRow[],
+  sign: (requests: Record<string, string>) => Promise<SuppliedPki>,
+  now: Date,
+): Promise<{ readonly files: readonly FileSpec[]; readonly pki: SuppliedPki; readonly foreign: readonly IssuedRow[] }> {
+  const identity = nodeIdentityOf(node);
+  const keys = rows.map((row) => [row, generateKey()] as const);
+  const pki = await sign(
+    Object.fromEntries(keys.map(([row, key]) => [row.name, createCsr(row.subject(identity), noNames, key)])),
+  );
+  const files: FileSpec[] = [];
+  const foreign: IssuedRow[] = [];
+  for (const [row, key] of keys) {
+    const certificate = pki[`${row.name}-crt`];
+    if (certificate === undefined) foreign.push(row);
+    else files.push(...(await filesOfPair(node, row, { certificate, key: privateKeyPem(key) }, { now })));
+  }
+  return { files, pki, foreign };
+}
+
 /** Creates certificate signing requests on a worker, which has no CA keys. */
 export async function requestsOf(
   node: LocalNode,

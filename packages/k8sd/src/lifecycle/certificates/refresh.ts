@@ -23,6 +23,7 @@ import {
   issuedRows,
   readPair,
   renewOwn,
+  requestWithNewKeys,
   writingCertificates,
 } from "../../node/own-certificates.ts";
 import { nodeIdentityOf } from "../../node/pki.ts";
@@ -31,8 +32,8 @@ import { type Actor, recordAudit } from "../../node-db/record-audit.ts";
 import type { PeerClient } from "../../peers/client.ts";
 import { certificateRow } from "../../pki/certificate-table.ts";
 import { createCsr } from "../../pki/csr.ts";
-import { generateKey, privateKeyPem, readPrivateKey } from "../../pki/keys.ts";
-import { noNames, readSans } from "../../pki/name-encoding.ts";
+import { readPrivateKey } from "../../pki/keys.ts";
+import { readSans } from "../../pki/name-encoding.ts";
 import { checkPair, type SuppliedPki } from "../../pki/supplied.ts";
 import { matchesKey } from "../../pki/verify.ts";
 import { readFacts } from "../../pki/without-outdated.ts";
@@ -135,19 +136,10 @@ export function createRefresh(deps: RefreshDeps) {
     refuseForeignNames(node, [...(request["extra-sans"] ?? []), ...(request["removed-sans"] ?? [])]);
     const link = await deps.link();
     if (link === undefined) throw new AppError("unavailable", "cannot ask for certificates: no control plane is known");
-    const identity = nodeIdentityOf(node);
-    const keys = new Map(rows.map((row) => [row, generateKey()]));
-    const requests = Object.fromEntries(
-      [...keys].map(([row, key]) => [row.name, createCsr(row.subject(identity), noNames, key)]),
-    );
-    const order = { requests, "expiration-seconds": request["expiration-seconds"] };
-    const { pki } = await link.ask("renewMember", order, signal);
-    const files: FileSpec[] = [];
-    for (const [row, key] of keys) {
-      const certificate = pki[`${row.name}-crt`];
-      if (certificate === undefined) throw withoutAuthority([row]);
-      files.push(...(await filesOfPair(node, row, { certificate, key: privateKeyPem(key) }, { now: new Date(now()) })));
-    }
+    const sign = async (requests: Record<string, string>) =>
+      (await link.ask("renewMember", { requests, "expiration-seconds": request["expiration-seconds"] }, signal)).pki;
+    const { files, pki, foreign } = await requestWithNewKeys(node, rows, sign, new Date(now()));
+    if (foreign.length > 0) throw withoutAuthority(foreign);
     await write(files, {});
     return pki;
   }
