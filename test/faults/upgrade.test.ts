@@ -23,6 +23,7 @@ describe.skipIf(reason !== undefined)("the beginning of an upgrade", () => {
   let host: Host;
   let snap: string;
   let installed = 1;
+  let waiting = "";
 
   beforeAll(async () => {
     const staged = await stagedForTests();
@@ -48,7 +49,8 @@ describe.skipIf(reason !== undefined)("the beginning of an upgrade", () => {
 
   test.each(cases)("happens completely or not at all when $victim fails in $kind", async ({ step, victim }) => {
     const next = `0.1.${installed + 1}`;
-    await stageRelease(host, snap, next);
+    if (waiting !== next) await stageRelease(host, snap, next);
+    waiting = next;
     await expect.poll(async () => (await k8s(host, ["upgrade", "plan"])).exitCode, { timeout: 120_000 }).toBe(0);
     const before = await snapshots();
     await interrupted({

@@ -12,7 +12,8 @@ export const victims: readonly Victim[] = everything ? ["k8sd", "the power"] : [
 /** Kills the main process of a systemd unit, which systemd then restarts. */
 export async function kill(host: Host, unit: string): Promise<void> {
   const { stdout } = await host.run("systemctl", "show", "--property=MainPID", "--value", unit);
-  if (stdout.trim() !== "0") await host.run("kill", "-9", stdout.trim());
+  // The process may have ended meanwhile.
+  if (stdout.trim() !== "0") await host.tryRun(["kill", "-9", stdout.trim()]);
 }
 
 /** Kills k8sd or the whole host, and starts it again. */

@@ -59,7 +59,7 @@ ask() {
   shift
   for address in ${addresses.join(" ")}; do
     curl -s --connect-timeout 1 -m 3 --cacert certificate-authority-data --cert client-certificate-data \\
-      --key client-key-data -o answer -w '%{http_code}' "$@" "https://$address:6443$path" >code
+      --key client-key-data -o answer -w '%{http_code}' "$@" "https://$address:6443$path" >code || continue
     # 409 answers the repetition of a write whose first answer was lost.
     case $(cat code) in 200 | 201 | 409) return 0 ;; esac
   done

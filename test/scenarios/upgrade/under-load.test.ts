@@ -5,6 +5,7 @@ import { becomesReady, k8s, kubectl } from "../../expect-node.ts";
 import { hit } from "../../faults/victim.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
+import { waitForDaemon } from "../../node.ts";
 import { findLost, startApiClient } from "./api-client.ts";
 import { releaseOf } from "./release-host.ts";
 import { createUpgradableCluster } from "./upgradable-cluster.ts";
@@ -55,25 +56,28 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
     );
     const client = await startApiClient(at("w2"), controlPlanes());
     const begun = performance.now();
-    let result: Awaited<ReturnType<typeof k8s>> | undefined;
-    const applied = k8s(at("n1"), ["upgrade", "apply", "--no-snapshot"], { timeoutMs: upgradeMs }).then((ended) => {
-      result = ended;
+    let hasEnded = false;
+    const applied = k8s(at("n1"), ["upgrade", "apply", "--no-snapshot"], { timeoutMs: upgradeMs }).finally(() => {
+      hasEnded = true;
     });
     const turns = new Map<string, number>();
-    while (result === undefined) {
+    while (!hasEnded) {
       for (const { name, state } of (await readStatus())?.nodes ?? []) {
         if (turns.has(`${name} ${state}`)) continue;
         turns.set(`${name} ${state}`, performance.now());
         if (state !== "draining" && state !== "installing") continue;
         // One of the control planes drains the node. Later, the installer stops and starts k8sd there.
-        if (state === "installing") await expect.poll(() => releaseOf(at(name)), within).toBe("0.2.0");
+        if (state === "installing") {
+          await expect.poll(() => releaseOf(at(name)), within).toBe("0.2.0");
+          await waitForDaemon(at(name));
+        }
         const victims = state === "draining" ? controlPlanes() : [at(name)];
         await Promise.all(victims.map((host) => hit(host, "k8sd")));
       }
       await sleep(1_500);
     }
-    await applied;
-    expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("is complete") });
+    const result = await applied;
+    expect(result, result.stderr).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("is complete") });
     const minutes = ((performance.now() - begun) / 60_000).toFixed(1);
     expect([...turns.keys()]).toEqual(expect.arrayContaining(names.map((name) => `${name} installing`)));
     expect(await Promise.all(hosts.map(releaseOf))).toEqual(names.map(() => "0.2.0"));
@@ -82,7 +86,7 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
     const observed = await client.stop();
     const { written, longestGapMs, leastAvailable } = observed;
     const seconds = names.map((name) => {
-      const [from = 0, to = 0] = ["installing", "done"].map((state) => turns.get(`${name} ${state}`));
+      const [from = 0, to = performance.now()] = ["installing", "done"].map((state) => turns.get(`${name} ${state}`));
       return `${name} ${Math.round((to - from) / 1_000)} s`;
     });
     console.log(`installation: ${seconds.join(", ")}`);

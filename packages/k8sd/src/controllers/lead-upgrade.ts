@@ -1,11 +1,12 @@
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import type { Logger } from "pino";
 import type { KubeClient } from "../kube/kube-client.ts";
-import { nodes, type Pod } from "../kube/resources.ts";
+import { nodes } from "../kube/resources.ts";
 import { isTaken, withClusterLock } from "../ledger/lock.ts";
 import { createUpgradeRecords, type NodeTurn, type UpgradeRecord } from "../ledger/upgrade-records.ts";
 import { drain } from "../lifecycle/remove/drain.ts";
 import { isSameRelease, releaseText } from "../lifecycle/upgrade/compare-versions.ts";
+import { movesAway } from "../lifecycle/upgrade/moves-away.ts";
 import { findUnwell, isIdle, type NextStep, nextStep, withoutGone, withTurn } from "../lifecycle/upgrade/next-step.ts";
 import type { Candidate } from "../lifecycle/upgrade/prepare.ts";
 import type { Notice, Notices } from "../node/notices.ts";
@@ -42,11 +43,11 @@ export function createUpgradeLeader({ datastore, kube, members, notices, log }: 
     return schedulable.includes(name) && schedulable.length > 1;
   }
 
-  /** @returns the names of Pods that their disruption budgets keep on the node */
+  /** @returns the Pods that are left on the node */
   async function drainNode({ name, cordoned }: NodeTurn, signal: AbortSignal): Promise<readonly string[]> {
     const client = cordoned === true ? await kube?.() : undefined;
     if (client === undefined) return [];
-    return drain(client, { name, signal, timeoutMs: drainMs, progress: () => {}, evicts: isReplaced });
+    return drain(client, { name, signal, timeoutMs: drainMs, progress: () => {}, evicts: movesAway });
   }
 
   async function change(record: UpgradeRecord, step: NextStep, signal: AbortSignal): Promise<UpgradeRecord> {
@@ -74,7 +75,7 @@ export function createUpgradeLeader({ datastore, kube, members, notices, log }: 
         const unwell = findUnwell(await members(signal), step.node.id);
         if (left.length === 0 && unwell !== undefined) return { ...record, reason: unwell };
         if (left.length === 0) return withTurn({ ...record, reason: undefined }, step.node.id, { state: "installing" });
-        return { ...record, reason: `disruption budgets keep Pods on ${step.node.name}: ${left.join(", ")}` };
+        return { ...record, reason: `the drain of ${step.node.name} waits for Pods: ${left.join(", ")}` };
       }
     }
   }
@@ -106,10 +107,6 @@ export function createUpgradeLeader({ datastore, kube, members, notices, log }: 
     },
   };
 }
-
-/** Evicting another Pod would delete it for good. */
-const isReplaced = ({ metadata }: Pod): boolean =>
-  metadata?.ownerReferences?.some(({ controller }) => controller === true) ?? false;
 
 /** The cluster has nodes of two releases until somebody remembers the pause. */
 const pausedNotice = (upgrade: UpgradeRecord): Notice => ({

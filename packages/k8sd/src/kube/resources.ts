@@ -9,6 +9,7 @@ export interface ObjectMeta {
   /** Set while the object is being deleted. Its finalizers, and for a Pod kubelet, still have to finish. */
   readonly deletionTimestamp?: string;
   readonly deletionGracePeriodSeconds?: number;
+  readonly creationTimestamp?: string;
   /** The clients that set the object's fields. */
   readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
   readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[];
@@ -40,7 +41,7 @@ export interface Node extends KubeObject {
     readonly podCIDR?: string;
     readonly podCIDRs?: readonly string[];
     readonly unschedulable?: boolean;
-    readonly taints?: readonly { readonly key: string; readonly effect: string }[];
+    readonly taints?: readonly { readonly key: string; readonly effect: string; readonly timeAdded?: string }[];
   };
   readonly status?: {
     readonly conditions?: readonly Condition[];
@@ -76,6 +77,7 @@ export interface Pod extends KubeObject {
   readonly spec?: {
     readonly nodeName?: string;
     readonly hostNetwork?: boolean;
+    readonly priority?: number;
     readonly containers?: readonly { readonly ports?: readonly ContainerPort[] }[];
     readonly initContainers?: readonly { readonly ports?: readonly ContainerPort[] }[];
   };

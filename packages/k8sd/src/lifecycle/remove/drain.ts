@@ -1,7 +1,8 @@
 import { AppError, isKind } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
 import type { KubeClient } from "../../kube/kube-client.ts";
-import { nodes, type Pod, pods } from "../../kube/resources.ts";
+import { nodeReadiness } from "../../kube/node-readiness.ts";
+import { type Node, nodes, type Pod, pods } from "../../kube/resources.ts";
 
 export interface DrainOptions {
   readonly name: string;
@@ -10,10 +11,17 @@ export interface DrainOptions {
   readonly timeoutMs: number;
   readonly progress: (progress: { readonly done: number; readonly of: number; readonly note?: string }) => void;
   /** False for Pods that stay. Default: none does. */
-  readonly evicts?: (pod: Pod) => boolean;
+  readonly evicts?: (pod: Pod, node: Node) => boolean;
+}
+
+interface Refusal {
+  readonly uid: string | undefined;
+  readonly reason: string;
 }
 
 const intervalMs = 1_000;
+/** Priority of `system-cluster-critical`. Other Pods may need such a Pod to end well, for example for their storage. */
+const criticalPriority = 2_000_000_000;
 /** Part of a removal's timeout that remains after the drain. */
 const afterDrainMs = 30_000;
 
@@ -24,7 +32,7 @@ export const drainTime = (removalMs: number): number => Math.max(removalMs - aft
  * Cordons the node and evicts its Pods as their disruption budgets allow. DaemonSet and static Pods stay. A node
  * without a running kubelet is only cordoned, because its Pods cannot end. The removal continues without Pods that
  * are left at the timeout.
- * @returns their names
+ * @returns their names, with the reason of the first refused eviction
  */
 export async function drain(kube: KubeClient, options: DrainOptions): Promise<readonly string[]> {
   const { name, signal, evicts = () => true } = options;
@@ -32,26 +40,27 @@ export async function drain(kube: KubeClient, options: DrainOptions): Promise<re
   await kube.patch(nodes, { name }, { spec: { unschedulable: true } }, { signal });
   const begun = performance.now();
   let total = 0;
+  let refusal: Refusal | undefined;
   for (;;) {
     // Also while it goes on: Kubernetes notices a machine that died just before only after forty seconds.
-    if (!(await isReady(kube, name, signal))) return [];
-    const left = (await evictable(kube, name, signal)).filter(evicts);
+    const node = await kube.get(nodes, { name }, { signal }).catch(orMissing);
+    if (node === undefined || !nodeReadiness(name, node).ok) return [];
+    const left = (await evictable(kube, name, signal)).filter((pod) => evicts(pod, node));
     total = Math.max(total, left.length);
     options.progress({ done: total - left.length, of: total, note: left[0]?.metadata?.name ?? "no Pods are left" });
     if (left.length === 0) return [];
     if (performance.now() - begun > options.timeoutMs) {
-      const names = left.map(({ metadata }) => metadata?.name ?? "");
+      const names = left.map(({ metadata: { name = "", uid } = {} }) =>
+        refusal !== undefined && refusal.uid === uid ? `${name} (${refusal.reason})` : name,
+      );
       options.progress({ done: 0, of: left.length, note: `continuing with Pods left: ${names.join(", ")}` });
       return names;
     }
-    await Promise.all(left.map((pod) => evict(kube, pod, signal)));
+    const ordinary = left.filter(({ spec }) => (spec?.priority ?? 0) < criticalPriority);
+    const refusals = await Promise.all((ordinary.length > 0 ? ordinary : left).map((pod) => evict(kube, pod, signal)));
+    refusal = refusals.find((each) => each !== undefined);
     await sleep(intervalMs, signal);
   }
-}
-
-async function isReady(kube: KubeClient, name: string, signal: AbortSignal): Promise<boolean> {
-  const node = await kube.get(nodes, { name }, { signal }).catch(orMissing);
-  return node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") ?? false;
 }
 
 async function evictable(kube: KubeClient, nodeName: string, signal: AbortSignal): Promise<readonly Pod[]> {
@@ -67,15 +76,17 @@ async function evictable(kube: KubeClient, nodeName: string, signal: AbortSignal
   });
 }
 
-async function evict(kube: KubeClient, { metadata }: Pod, signal: AbortSignal): Promise<void> {
-  const { name = "", namespace = "" } = metadata ?? {};
+async function evict(kube: KubeClient, { metadata }: Pod, signal: AbortSignal): Promise<Refusal | undefined> {
+  const { name = "", namespace = "", uid } = metadata ?? {};
   try {
     await kube.evict({ namespace, name }, { signal });
+    return undefined;
   } catch (error) {
     signal.throwIfAborted();
     // Refusals by a disruption budget or a webhook may be temporary, and a missing Pod needs no eviction. The drain's
     // timeout limits all attempts.
     if (!(error instanceof AppError)) throw error;
+    return error.kind === "not-found" ? undefined : { uid, reason: error.message };
   }
 }
 

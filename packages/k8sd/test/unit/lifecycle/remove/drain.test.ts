@@ -1,3 +1,4 @@
+import { AppError } from "@k8sd/lib/app-error.ts";
 import { expect, test } from "vitest";
 import type { KubeClient } from "../../../../src/kube/kube-client.ts";
 import type { Pod } from "../../../../src/kube/resources.ts";
@@ -11,7 +12,10 @@ async function drainOf(lists: Pod[][], timeoutMs = 20_000, readyFor = Number.POS
     get: async () => ({ status: { conditions: [{ type: "Ready", status: asked < readyFor ? "True" : "Unknown" }] } }),
     patch: async () => {},
     list: async () => ({ items: lists[Math.min(asked++, lists.length - 1)] }),
-    evict: async ({ name }: { name: string }) => void evicted.push(name),
+    evict: async ({ name }: { name: string }) => {
+      if (name === "guarded") throw new AppError("forbidden", "a webhook refuses it");
+      evicted.push(name);
+    },
   } as unknown as KubeClient;
   const signal = AbortSignal.timeout(240_000);
   const left = await drain(kube, { name: "w1", signal, timeoutMs, progress: () => {} });
@@ -19,7 +23,7 @@ async function drainOf(lists: Pod[][], timeoutMs = 20_000, readyFor = Number.POS
 }
 
 const pod = (name: string, phase: string, more: Pod["metadata"] = {}): Pod => ({
-  metadata: { name, namespace: "default", ...more },
+  metadata: { name, uid: name, namespace: "default", ...more },
   status: { phase },
 });
 
@@ -49,4 +53,15 @@ test("a drain does not wait for an ended Pod that only a finalizer keeps", async
   const confirmed = { deletionTimestamp: "2026-01-01T00:00:00Z", deletionGracePeriodSeconds: 0 };
   const pods = [pod("kept", "Failed", confirmed), pod("forced", "Running", confirmed)];
   expect(await drainOf([pods], 0)).toMatchObject({ left: ["forced"] });
+});
+
+test("a drain tells why an eviction is refused", async () => {
+  const { left } = await drainOf([[pod("slow", "Running"), pod("guarded", "Running")]], 2_500);
+  expect(left).toEqual(["slow", "guarded (a webhook refuses it)"]);
+});
+
+test("a drain evicts critical Pods when the others have ended", async () => {
+  const storage = { ...pod("storage", "Running"), spec: { priority: 2_000_000_000 } };
+  const { evicted } = await drainOf([[storage, pod("user", "Running")], [storage], []]);
+  expect(evicted).toEqual(["user", "storage"]);
 });
