@@ -122,6 +122,12 @@ check_machine() {
   can_write "$programs" || [ "$(id -u)" != 0 ] ||
     problem "$programs cannot be created, because nothing can be written to $(existing "$programs")" \
       "Create $root/snap in the image of this system, as a directory or a link to one that can be written."
+  case ,$(findmnt -n -o OPTIONS -T "$(existing "$programs")" 2>/dev/null | tail -n 1), in
+    *,noexec,*)
+      problem "programs cannot be executed in $programs, because its disk has the mount option noexec" \
+        "Remove this option, or mount another disk at $root/snap."
+      ;;
+  esac
   if [ -z "$packaged" ] && [ -n "$commands" ] && [ -e "$commands/k8s" ]; then
     case $(readlink "$commands/k8s") in
       /snap/k8s/* | */node_modules/k8sd/*) ;;
@@ -164,11 +170,14 @@ download() {
 use 'sudo HTTPS_PROXY=URL $0' behind one."
 }
 
+is_complete() {
+  (cd "$1" && sha256sum --quiet --check SHA256SUMS >&2)
+}
+
 copy_programs() {
-  [ ! -d "$programs/$revision" ] || return 0
+  if [ "$here" -ef "$programs/$revision" ] || is_complete "$programs/$revision" 2>/dev/null; then return 0; fi
   echo "Copying the programs to $programs/$revision"
-  (cd "$here" && sha256sum --quiet --check SHA256SUMS >&2) ||
-    fail "files in $here are damaged or missing. Unpack the archive again."
+  is_complete "$here" || fail "files in $here are damaged or missing. Unpack the archive again."
   rm -rf "$programs"/.new-*
   if [ -z "$packaged" ] || ! cp -al "$here" "$programs/.new-$revision" 2>/dev/null; then
     rm -rf "$programs/.new-$revision"
@@ -182,7 +191,9 @@ copy_programs() {
   [ ! -e "$missing" ] || download "$programs/.new-$revision"
   # The name must not be on the disk before the files are.
   sync -f "$programs"
+  [ ! -d "$programs/$revision" ] || mv -T "$programs/$revision" "$programs/.new-damaged"
   mv -T "$programs/.new-$revision" "$programs/$revision"
+  rm -rf "$programs/.new-damaged"
 }
 
 # Makes the release $1 the one that the next start of k8sd uses.
@@ -201,7 +212,8 @@ use() {
   select_release "$1"
   # Also sets the counter of restarts to 0, which 'answers' reads.
   systemctl reset-failed k8sd 2>/dev/null || :
-  systemctl restart k8sd || :
+  # On some machines, systemd waits for ever for network-online.target.
+  systemctl restart k8sd --job-mode=ignore-dependencies || :
 }
 
 old_releases() {

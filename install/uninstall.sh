@@ -10,6 +10,8 @@ data=$root/var/snap/k8s
 units=$root/etc/systemd/system
 shares=$root/usr/local/share
 export SNAP="$programs/current" SNAP_COMMON="$data/common"
+# Some shells of root lack the directories of iptables.
+export PATH="$PATH:/usr/sbin:/sbin"
 
 fail() {
   echo "cannot uninstall k8sd: $1" >&2
@@ -71,28 +73,41 @@ leave() {
   "$SNAP/bin/k8s" leave --force || left=
 }
 
+# Prints all mount points. findmnt would escape letters that the locale lacks.
+mounts() {
+  cut -d ' ' -f 5 /proc/self/mountinfo | LC_ALL=C sed 's/\\040/ /g; s/\\011/\t/g; s/\\134/\\/g'
+}
+
+# Prints the directory $1 without links, by which people move data to another disk.
+resolved() {
+  (cd "$1" 2>/dev/null && pwd -P) || echo "$1"
+}
+
 # Deletes the node's data. Snapshots of the cluster and volumes of Pods stay, because they may be the only copies.
 delete_data() {
+  top=$(resolved "$data") common=$(resolved "$SNAP_COMMON")
   # What is mounted further down belongs to somebody else. -xdev only notices other disks.
   set --
   while IFS= read -r mount; do
     case $mount in
-      "$SNAP_COMMON") ;;
-      "$data"/*) set -- "$@" ! -path "$(printf '%s' "$mount" | sed 's/[][*?\\]/\\&/g')/*" ;;
+      "$common") ;;
+      "$top"/* | "$common"/*) set -- "$@" ! -path "$(printf '%s' "$mount" | LC_ALL=C sed 's/[][*?\\]/\\&/g')/*" ;;
     esac
   done <<MOUNTS
-$(findmnt -l -n -o TARGET)
+$(mounts)
 MOUNTS
   # Each start has its own disk, if there is one.
-  for directory in "$SNAP_COMMON" "$data"; do
-    [ ! -d "$directory" ] || find "$directory" -xdev -depth -mindepth 1 "$@" ! -path "$SNAP_COMMON/snapshots/*" \
-      ! -path "$SNAP_COMMON/rawfile-storage/*" ! -path "$directory/lost+found*" -delete 2>/dev/null || :
+  for directory in "$common" "$top"; do
+    [ ! -d "$directory" ] || LC_ALL=C find "$directory" -xdev -depth -mindepth 1 "$@" ! -path "$common/snapshots/*" \
+      ! -path "$common/rawfile-storage/*" ! -path "$directory/lost+found*" -delete 2>/dev/null || :
   done
   rmdir "$data" 2>/dev/null || :
-  name_rest "$SNAP_COMMON/snapshots" "Snapshots of the cluster"
-  name_rest "$SNAP_COMMON/rawfile-storage" "Volumes of Pods"
-  findmnt -l -n -o TARGET | while IFS= read -r mount; do
-    case $mount in "$data" | "$data"/*) echo "A disk stays mounted at $mount. Unmount it if you do not need it." ;; esac
+  name_rest "$common/snapshots" "Snapshots of the cluster"
+  name_rest "$common/rawfile-storage" "Volumes of Pods"
+  mounts | while IFS= read -r mount; do
+    case $mount in
+      "$top" | "$top"/* | "$common"/*) echo "A disk stays mounted at $mount. Unmount it if you do not need it." ;;
+    esac
   done
 }
 
@@ -121,7 +136,7 @@ main() {
     leave
     systemctl disable --quiet --now k8sd 2>/dev/null || :
     for service in $(services); do systemctl disable --quiet --now "$service" || :; done
-    K8S_HAS_LEFT=$left "$SNAP/hooks/remove"
+    K8S_HAS_LEFT=$left K8S_KEEPS_DISKS=yes "$SNAP/hooks/remove"
   fi
 
   for service in k8sd.service $(services); do rm -f "$units/$service" "$units/multi-user.target.wants/$service"; done

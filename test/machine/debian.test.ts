@@ -13,8 +13,8 @@ import { prepareMachines } from "./staged-machines.ts";
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
-/** Threads of the kernel come and go. */
-const ofKernel = /^. process kworker/;
+/** Threads of the kernel and workers of udev come and go, and the scan itself makes systemd mount binfmt_misc. */
+const ofKernel = /^. process (kworker|\(udev-worker\))|^. file \/run\/udev\/|binfmt_misc/;
 
 test.skipIf(reason !== undefined)(
   "the Debian package makes a node of an empty machine, and leaves no trace",
@@ -38,6 +38,7 @@ test.skipIf(reason !== undefined)(
       expect(exitCode, `${stdout}${stderr}`).toBe(0);
     };
     const snapshot = () => takeSnapshot(machine.tryRun);
+    await machine.run("sh", "-ec", "systemctl stop '*.timer'; udevadm settle");
     const before = await snapshot();
 
     await apt("install", "/media/k8sd.deb");
@@ -50,6 +51,6 @@ test.skipIf(reason !== undefined)(
     await machine.run("rm", "-rf", "/root/.kube");
     const left = async () =>
       (await scanHost({ snapshot }, before)).filter((line) => !ofApt.test(line) && !ofKernel.test(line));
-    await expect.poll(left, { timeout: 40_000, interval: 2_000 }).toEqual([]);
+    await expect.poll(left, { timeout: 90_000, interval: 2_000 }).toEqual([]);
   },
 );

@@ -52,9 +52,9 @@ export interface Preflight {
     needs: { readonly plugins: string; readonly images: string | undefined },
     signal: AbortSignal,
   ): Promise<readonly Conflict[]>;
-  /** Root privileges, cgroup controllers and free disk space (bytes at a path). */
+  /** Root privileges, cgroup controllers, free disk space (bytes at a path), and directories that have to be created or written. */
   system(
-    needs: { readonly freeDisk: readonly { path: string; bytes: number }[] },
+    needs: { readonly freeDisk: readonly { path: string; bytes: number }[]; readonly directories?: readonly string[] },
     signal: AbortSignal,
   ): Promise<readonly Conflict[]>;
 }

@@ -1,6 +1,6 @@
 import { constants } from "node:fs";
-import { access, readFile, stat, statfs } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { access, readFile, readlink, stat, statfs } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
 
 import { AppError, errorCode, errorText, isMissingFile } from "@k8sd/lib/app-error.ts";
 import type { Conflict, Preflight } from "./host.ts";
@@ -51,6 +51,7 @@ export function createPreflight(options: PreflightOptions, deps: PreflightDeps):
         checkClock(deps.now()),
         checkControllers(options),
         ...needs.freeDisk.map(checkDisk),
+        ...[...new Set(needs.directories)].map(checkWritable),
       ]);
       signal.throwIfAborted();
       return conflicts.filter((conflict) => conflict !== undefined);
@@ -115,6 +116,25 @@ async function checkDisk(need: { path: string; bytes: number }): Promise<Conflic
   return {
     message: `${need.path} has ${mebibytes(bytes)} MiB of free disk space, ${mebibytes(need.bytes)} MiB are needed`,
     remedy: "Free disk space there.",
+  };
+}
+
+async function checkWritable(path: string): Promise<Conflict | undefined> {
+  const place = await nearestExisting(path);
+  // Other distributions of Kubernetes leave such links behind.
+  const next = join(place, relative(place, path).split("/")[0] ?? "");
+  const target = next === place ? undefined : await readlink(next).catch(() => undefined);
+  if (target !== undefined) {
+    return { message: `${next} is a link to ${target}, which does not exist`, remedy: `Remove it with 'rm ${next}'.` };
+  }
+  const isReadOnly = await access(place, constants.W_OK).then(
+    () => false,
+    (error: unknown) => errorCode(error) === "EROFS",
+  );
+  if (!isReadOnly) return undefined;
+  return {
+    message: `${path} is on a read-only file system`,
+    remedy: `Mount a directory that can be written at ${place}.`,
   };
 }
 

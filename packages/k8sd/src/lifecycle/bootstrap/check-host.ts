@@ -31,6 +31,7 @@ export async function findConflicts(
   const programs = rendered.map(({ service }) => service.program);
   const needed = rendered.flatMap(({ directories }) => directories.map(({ path }) => path));
   const data = [paths.datastore, paths.etcd].filter((path) => needed.includes(path));
+  const directories = [...needed, ...(input.kubernetes ? [paths.cniBin, spec.paths.kubeletRoot] : [])];
   const conflicts = await Promise.all([
     host.preflight.ports(portsOf(spec, names), signal),
     host.preflight.emptyDirectories([paths.pki, ...data], signal),
@@ -38,7 +39,7 @@ export async function findConflicts(
     input.kubernetes ? host.preflight.containers({ plugins: paths.cniBin, images: overlaysOf(spec) }, signal) : [],
     input.kubernetes && isEncrypted(input.config) ? encryptionConflicts(host, signal) : [],
     host.preflight.programs([paths.runService, ...programs], signal),
-    host.preflight.system({ freeDisk: [{ path: paths.snapCommon, bytes: neededDiskBytes }] }, signal),
+    host.preflight.system({ freeDisk: [{ path: paths.snapCommon, bytes: neededDiskBytes }], directories }, signal),
     input.via === undefined ? externalConflicts(spec, node.secret, signal) : [],
     existing([...nodeFiles(input, components).map((file) => file.path), ...Object.values(paths.kubeconfig)]).then(
       foreignFiles,

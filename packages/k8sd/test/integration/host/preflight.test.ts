@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { chmod, mkdir, readdir, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readdir, symlink, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -178,6 +178,25 @@ describe("the system check", () => {
     );
     expect(await preflight.system({ freeDisk: [{ path: host.root, bytes: 1 }] }, signal)).toEqual([]);
   });
+});
+
+test("a link that another Kubernetes has left in the place of a directory is a conflict", async () => {
+  const link = join(host.root, "kubelet");
+  await symlink("/var/snap/microk8s/gone", link);
+  const preflight = createPreflight(
+    { proc: "/proc", cgroupMount: host.root, cgroups: "v1" },
+    { uid: () => 0, now: Date.now, run: host.run },
+  );
+  const found = await preflight.system(
+    { freeDisk: [], directories: [join(link, "pods"), join(host.root, "new/one")] },
+    signal,
+  );
+  expect(found.filter(({ message }) => message.includes(host.root))).toEqual([
+    {
+      message: `${link} is a link to /var/snap/microk8s/gone, which does not exist`,
+      remedy: `Remove it with 'rm ${link}'.`,
+    },
+  ]);
 });
 
 describe("the check of the file systems for containers", () => {

@@ -44,6 +44,23 @@ describe("install.sh", () => {
     }
   });
 
+  test("repairs a damaged installation of the same release", async () => {
+    const installer = join(await release("one"), "install.sh");
+    await run(installer);
+    await writeFile(join(root, "snap/k8s/one/bin/runc"), "");
+    expect(await run(installer)).toMatchObject({ exitCode: 0, stderr: "" });
+    expect(await readFile(join(root, "snap/k8s/current/bin/runc"), "utf8")).toContain("echo 1.0");
+    expect((await readdir(join(root, "snap/k8s"))).toSorted()).toEqual(["current", "directories", "one"]);
+  });
+
+  test("refuses a disk on which programs cannot be executed", async () => {
+    await program("tools/findmnt", "echo rw,noexec,relatime");
+    expect(await run(join(await release("one"), "install.sh"), "--check")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("snap/k8s, because its disk has the mount option noexec"),
+    });
+  });
+
   test("replaces the release before, and restarts its programs", async () => {
     await run(join(await release("one"), "install.sh"));
     await unit("k8s-kubelet.service", "/snap/k8s/current/bin/run-service kubelet");
@@ -294,7 +311,7 @@ describe("install.sh for an upgrade of the whole cluster", () => {
     expect(await current()).toBe("one");
     expect(await releases()).toEqual(["current", "directories", "one", "unready"]);
     const restarts = (await readFile(join(base, "systemctl"), "utf8")).match(/^(try-)?restart .*/gm);
-    const both = ["restart k8sd", "try-restart k8s-kubelet.service"];
+    const both = ["restart k8sd --job-mode=ignore-dependencies", "try-restart k8s-kubelet.service"];
     expect(restarts).toEqual([...both, ...both]);
   });
 

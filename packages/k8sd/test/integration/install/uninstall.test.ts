@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, readlink, rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import {
@@ -50,6 +50,15 @@ describe("uninstall.sh", () => {
     expect(await readlink(join(root, "usr/bin/k8s"))).toBe("/snap/k8s/current/bin/k8s");
     await run(join(root, "snap/k8s/current/uninstall.sh"), "--yes");
     expect(await readdir(join(root, "usr/bin"))).toEqual([]);
+  });
+
+  test("deletes data that a link has moved to another disk", async () => {
+    await run(join(await release("one"), "install.sh"));
+    const [common, disk] = [join(root, "var/snap/k8s/common"), join(base, "disk")];
+    await rename(common, disk);
+    await symlink(disk, common);
+    await run(join(root, "snap/k8s/current/uninstall.sh"), "--yes");
+    expect(await readdir(disk)).toEqual([]);
   });
 
   test("does not stop the cluster without a question", async () => {
@@ -105,11 +114,11 @@ ls ${common}`;
 
   test.skipIf(!canMount)("keeps the files of a directory that is mounted below its data", async () => {
     await run(join(await release("one"), "install.sh"));
-    const mount = join(root, "var/snap/k8s/common/images [old]");
+    const mount = join(root, "var/snap/k8s/common/Büro [old]");
     await mkdir(join(base, "photos"));
     await writeFile(join(base, "photos/kept"), "");
     await mkdir(mount);
-    const script = `mount --bind ${base}/photos "${mount}"; ${root}/snap/k8s/current/uninstall.sh --yes`;
+    const script = `mount --bind ${base}/photos "${mount}"; LC_ALL=C ${root}/snap/k8s/current/uninstall.sh --yes`;
     const { exitCode, stdout } = await run("unshare", "--map-root-user", "--mount", "sh", "-ec", script);
     expect(exitCode).toBe(0);
     expect(stdout).toContain(`A disk stays mounted at ${mount}.`);
