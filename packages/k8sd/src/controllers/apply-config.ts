@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
-import { foreignCniPlugins, installCniPlugins } from "../components/network/cni-plugins.ts";
+import { foreignCniPlugins, installCniPlugins, lacksCniPlugins } from "../components/network/cni-plugins.ts";
 import { isTaken } from "../ledger/lock.ts";
 import { createRefusedConfig, type RefusedConfig } from "../ledger/refused-config.ts";
 import { planUpdate } from "../lifecycle/update/plan.ts";
@@ -67,11 +67,13 @@ export function createNodeController(deps: NodeControllerDeps): Reconciler {
   /** Completes the record of an earlier version before any of its files changes. */
   async function begin(node: LocalNode, signal: AbortSignal): Promise<void> {
     for (const { render } of runningComponents(node)) await services.files.adopt(render(node.spec).service);
-    if (node.kubernetes) {
-      const foreign = await foreignCniPlugins(paths.cniBin);
-      await installCniPlugins({ from: join(paths.bin, "cni"), to: paths.cniBin, foreign }, signal);
-    }
+    if (node.kubernetes) await installPlugins(signal);
     begun = true;
+  }
+
+  async function installPlugins(signal: AbortSignal): Promise<void> {
+    const foreign = await foreignCniPlugins(paths.cniBin);
+    await installCniPlugins({ from: join(paths.bin, "cni"), to: paths.cniBin, foreign }, signal);
   }
 
   async function keepRunning(node: LocalNode, signal: AbortSignal): Promise<void> {
@@ -167,6 +169,7 @@ export function createNodeController(deps: NodeControllerDeps): Reconciler {
       const { node } = self;
       await keepRunning(node, signal);
       if (!begun) await begin(node, signal);
+      else if (node.kubernetes && (await lacksCniPlugins(paths.cniBin))) await installPlugins(signal);
       const latestNode = latest === undefined ? node : changeNode(node, { config: latest.config });
       await using stack = new AsyncDisposableStack();
       const datastore = () => connect(node, latestNode, stack);

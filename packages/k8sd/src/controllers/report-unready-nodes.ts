@@ -48,6 +48,7 @@ export function createClusterCheck({ name: own, notices, kube }: ClusterCheckDep
       const reasons = await Promise.all(stuck.slice(0, described).map((pod) => sandboxProblem(pod, client, signal)));
       before = now;
       notices.set("NodesReady", note("NotReady", unready));
+      notices.set("NodesHaveRoom", note("Pressure", allNodes.items.flatMap(pressuresOf)));
       notices.set("PodsStart", podsNotice(reasons.flat(), own));
       notices.set("APIServicesAvailable", note("NoServer", missing.map(apiServiceProblem)));
       return periodMs;
@@ -67,6 +68,18 @@ function problemOf(name: string, node: Node): string | undefined {
   if (!ok) return message;
   const unmet = node.metadata?.annotations?.[conditionsAnnotation];
   return unmet === undefined ? undefined : `on ${name}: ${unmet.split("\n").join(" ")}`;
+}
+
+const pressures: ReadonlyMap<string, string> = new Map([
+  ["DiskPressure", "disk space. Free some; 'df -h /var/lib/kubelet /var/lib/containerd' shows the disks"],
+  ["MemoryPressure", "memory. Add some, or move Pods; 'k8s kubectl top pod -A' shows their use"],
+  ["PIDPressure", "process IDs. End processes, or raise kernel.pid_max"],
+]);
+
+function pressuresOf({ metadata, status }: Node): readonly string[] {
+  return (status?.conditions ?? [])
+    .filter(({ type, status }) => status === "True" && pressures.has(type))
+    .map(({ type }) => `${metadata?.name} evicts Pods and starts no new ones, because it lacks ${pressures.get(type)}`);
 }
 
 function apiServiceProblem({ name, why }: { readonly name: string; readonly why: string }): string {

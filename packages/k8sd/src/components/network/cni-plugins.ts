@@ -14,6 +14,7 @@ import {
 } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, isMissingFile } from "@k8sd/lib/app-error.ts";
+import { exists } from "@k8sd/lib/read-file.ts";
 
 /** The CNI reference plugins. */
 export const cniPluginNames = [
@@ -79,6 +80,12 @@ export async function installCniPlugins(
     }
   }
   return changed ? "changed" : "unchanged";
+}
+
+/** True when a plugin of every Pod network is gone, for example with a package that owned the directory. */
+export async function lacksCniPlugins(folder: string): Promise<boolean> {
+  const needed = ["bridge", "host-local", "loopback", "portmap"];
+  return (await Promise.all(needed.map((name) => exists(join(folder, name))))).includes(false);
 }
 
 /** Finds plugins that k8sd did not install, by their type and mode. */

@@ -67,8 +67,9 @@ async function strayingRoute(
       okExitCodes: [1, 2],
     });
     const device = /\bdev (\S+)/.exec(way)?.[1];
-    const routes = stdout.split("\n").filter((line) => !line.startsWith("default"));
-    const found = routes.findLast((line) => device !== undefined && line.includes(`dev ${device}`));
+    const routes = stdout.split("\n").filter((line) => device !== undefined && line.includes(`dev ${device}`));
+    // A default route wins against the bridge's only in another table, as that of a VPN for all traffic.
+    const found = routes.findLast((line) => !line.startsWith("default")) ?? routes.find((line) => / table /.test(line));
     if (found !== undefined) return found.trim();
   }
   return undefined;

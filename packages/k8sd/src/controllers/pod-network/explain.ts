@@ -59,8 +59,12 @@ export function explainPodNetwork(unreached: readonly Unreached[], evidence: Evi
 function causeOf(target: Unreached, evidence: Evidence): Cause {
   const { straying } = evidence;
   const family = parseIp(target.address)?.family ?? 4;
+  const range = evidence.podCidrs.find((cidr) => cidr.includes(":") === (family === 6)) ?? "";
   if (straying !== undefined) {
-    const text = `the route '${straying}' takes the answers to another place. Remove it with 'ip route del ${straying}'.`;
+    const remedy = straying.startsWith("default")
+      ? `Except the Pods with 'ip -${family} rule add to ${range} lookup main priority 2500', also at each boot`
+      : `Remove it with 'ip route del ${straying}'`;
+    const text = `the route '${straying}' takes the answers to another place. ${remedy}.`;
     return { reason: "RouteInTheWay", text };
   }
   if (target.hooks.includes("FORWARD") && !evidence.forwards[family]) {
@@ -68,7 +72,6 @@ function causeOf(target: Unreached, evidence: Evidence): Cause {
     const text = `this machine does not forward packets. Run 'sysctl -w ${setting}=1', and set it in /etc/sysctl.d too.`;
     return { reason: "NotForwarding", text };
   }
-  const range = evidence.podCidrs.find((cidr) => cidr.includes(":") === (family === 6)) ?? "";
   for (const hook of target.hooks) {
     const [rule] = evidence.drops[family][hook];
     if (rule !== undefined) return { reason: "FirewallDrops", text: droppedBy(rule, hook, range, evidence.ufw) };

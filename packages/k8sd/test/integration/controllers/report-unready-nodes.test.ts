@@ -22,6 +22,21 @@ describe("cluster conditions on control planes", () => {
     await api[Symbol.asyncDispose]();
   });
 
+  test("report a node that evicts Pods, also this one", async () => {
+    const own = createNotices();
+    const check = createClusterCheck({ name: "n1", notices: own, kube: async () => kube });
+    const look = async (status: string) => {
+      const conditions = [...ready.conditions, { type: "DiskPressure", status }];
+      api.put("/api/v1/nodes/n1", { metadata: { name: "n1" }, status: { conditions } } as object);
+      await check.reconcile(signal);
+      return own.all();
+    };
+    expect(await look("True")).toMatchObject([
+      { name: "NodesHaveRoom", message: expect.stringMatching(/^n1 evicts Pods.*disk space/) },
+    ]);
+    expect(await look("False")).toEqual([]);
+  });
+
   test("report lasting faults of nodes, Pods and servers until they are solved", async () => {
     const check = createClusterCheck({ name: "n1", notices, kube: async () => kube });
     const unready = { conditions: [{ type: "Ready", status: "False", message: "no runtime" }] };

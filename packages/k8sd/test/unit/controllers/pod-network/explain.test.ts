@@ -64,6 +64,13 @@ describe("why Pods cannot reach something", () => {
       "Pods of this node cannot reach this node and Pods of n2: the route '10.1.0.0/24 via 10.0.0.9 dev eth0' takes the answers to another place. Remove it with 'ip route del 10.1.0.0/24 via 10.0.0.9 dev eth0'.",
     ],
     [
+      "a VPN for all traffic",
+      [node],
+      { straying: "default dev vpn0 table 52" },
+      "RouteInTheWay",
+      "Pods of this node cannot reach this node: the route 'default dev vpn0 table 52' takes the answers to another place. Except the Pods with 'ip -4 rule add to 10.1.0.0/16 lookup main priority 2500', also at each boot.",
+    ],
+    [
       "a closed port of the tunnel to a node in another network",
       [other],
       { tunnels: [{ podCidr: "10.1.1.0/24", port: 8472 }] },
