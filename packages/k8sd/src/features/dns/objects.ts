@@ -83,7 +83,10 @@ export function clusterDomain({ kubelet }: FeatureFacts["config"]): string {
   return kubelet["cluster-domain"] || "cluster.local";
 }
 
-/** The cluster's own names are not cached, so that Pods find each other as soon as they exist, and at their new address. */
+/**
+ * The cluster's own names are not cached, so that Pods find each other as soon as they exist, and at their new address. The first
+ * `forward` that matches a name wins, so those of users come first.
+ */
 function corefile(domain: string): string {
   return `.:53 {
     errors
@@ -97,8 +100,8 @@ function corefile(domain: string): string {
         ttl 30
     }
     prometheus :9153
-    import /etc/coredns-node/*.conf
     import ${customDirectory}/*.override
+    import /etc/coredns-node/*.conf
     cache 30 {
         disable success ${domain}
         disable denial ${domain}

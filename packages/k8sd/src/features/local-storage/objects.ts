@@ -56,9 +56,16 @@ export function localStorageObjects({
   ];
 }
 
-/** Run in the helper Pod on the volume's node. Users of any number can write into a new volume. */
+/**
+ * Run in the helper Pod on the volume's node. Users of any number can write into a new volume, so the default directory keeps the
+ * machine's users out. Another directory may be shared, and keeps its mode.
+ */
 const scripts = {
-  setup: '#!/bin/sh\nset -eu\nmkdir -m 0777 -p "$VOL_DIR"\n',
+  setup: `#!/bin/sh
+set -eu
+mkdir -m 0777 -p "$VOL_DIR"
+case \${VOL_DIR%/*} in */rawfile-storage) chmod 700 "\${VOL_DIR%/*}" ;; esac
+`,
   teardown: '#!/bin/sh\nset -eu\nrm -rf "$VOL_DIR"\n',
 };
 

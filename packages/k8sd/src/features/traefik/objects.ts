@@ -120,6 +120,8 @@ export function traefikArgs({ config }: Pick<FeatureFacts, "config">): readonly 
           "--providers.kubernetesingress=true",
           // While a Service has no ready Pod, its host answers 503. Without this, it answers 404, which search engines and caches remember.
           "--providers.kubernetesingress.allowemptyservices=true",
+          // As Kubernetes defines it: the prefix /v1 does not match /v11.
+          "--providers.kubernetesingress.strictprefixmatching=true",
           `--providers.kubernetesingress.ingressclass=${ingressClass}`,
           `--providers.kubernetesingress.ingressendpoint.publishedservice=${published}`,
         ]

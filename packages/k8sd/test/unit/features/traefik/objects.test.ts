@@ -22,6 +22,7 @@ test("serves Ingresses and Gateways at the address that clients of Canonical Kub
   expect(providers(both)).toEqual([
     "--providers.kubernetesingress=true",
     "--providers.kubernetesingress.allowemptyservices=true",
+    "--providers.kubernetesingress.strictprefixmatching=true",
     "--providers.kubernetesingress.ingressclass=cilium",
     "--providers.kubernetesingress.ingressendpoint.publishedservice=kube-system/cilium-ingress",
     "--providers.kubernetesgateway=true",
