@@ -48,7 +48,7 @@ export function readLaunchConfiguration(text: string): Launch {
   }
   const fields = merge(values.map((value) => fieldsOf(value ?? {}, "the file")));
   if (Object.keys(fields).length === 0) throw invalid("it is empty");
-  const { version = "0.1.0", addons = [], join: wanted, persistentClusterToken, ...rest } = fields;
+  const { version = "0.1.0", addons = [], join: wanted, persistentClusterToken, extraCNIEnv = {}, ...rest } = fields;
   if (!/^0\.[12]\.\d+$/.test(String(version)))
     throw invalid(`its version is ${JSON.stringify(version)}, not 0.1.0 to 0.2.0`);
   if (!Array.isArray(addons)) throw invalid("addons is not a list");
@@ -73,16 +73,45 @@ export function readLaunchConfiguration(text: string): Launch {
   for (const [key, value] of Object.entries(rest)) {
     const own = nodeKeys[key];
     if (own === undefined) ignored.push(key);
-    else node[own] = value;
+    else node[own] = key.endsWith("Args") && isMap(value) ? asTexts(value) : value;
   }
+  const network = fieldsOf(extraCNIEnv ?? {}, "extraCNIEnv");
+  ignored.push(...Object.keys(network).flatMap((key) => (rangeKeys.test(key) ? [] : [`extraCNIEnv.${key}`])));
+  const join = wanted === undefined ? undefined : joinOf(fieldsOf(wanted, "join"));
+  if (join?.worker && token !== "") ignored.push("persistentClusterToken of a worker");
   return {
     // k8sd validates both.
-    cluster: { "cluster-config": config, ...(isOpen ? { "disable-rbac": true } : {}) },
+    cluster: { "cluster-config": config, ...rangesOf(network), ...(isOpen ? { "disable-rbac": true } : {}) },
     node,
-    join: wanted === undefined ? undefined : joinOf(fieldsOf(wanted, "join")),
-    token,
+    join,
+    token: join?.worker ? "" : token,
     ignored,
   };
+}
+
+/** YAML reads `--max-pods: 250` as a number. */
+function asTexts(values: Fields): Fields {
+  const asText = (value: unknown) => (typeof value === "number" || typeof value === "boolean" ? String(value) : value);
+  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, asText(value)]));
+}
+
+const rangeKeys = /^IPv[46]_(SUPPORT|CLUSTER_CIDR|SERVICE_CIDR)$/;
+/** MicroK8s' ranges for a family without given ones. */
+const defaultRanges = {
+  IPv4: { CLUSTER: "10.1.0.0/16", SERVICE: "10.152.183.0/24" },
+  IPv6: { CLUSTER: "fd01::/64", SERVICE: "fd98::/108" },
+} as const;
+
+/** Without IPv6 and given ranges, k8sd chooses free ones. */
+function rangesOf(network: Fields): BootstrapConfig {
+  const supports = (family: string) => String(network[`${family}_SUPPORT`] ?? family === "IPv4") === "true";
+  const families = (["IPv4", "IPv6"] as const).filter(supports);
+  const range = (key: string, kind: "CLUSTER" | "SERVICE") => {
+    const given = (family: string) => network[`${family}_${kind}_CIDR`];
+    if (!supports("IPv6") && !given("IPv4")) return {};
+    return { [key]: families.map((family) => given(family) || defaultRanges[family][kind]).join(",") };
+  };
+  return { ...range("pod-cidr", "CLUSTER"), ...range("service-cidr", "SERVICE") };
 }
 
 /** The settings that a joining node can have. */

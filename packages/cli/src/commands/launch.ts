@@ -44,16 +44,17 @@ export function launchCommand(deps: CliDeps): Command {
       const config = async () => stringify(joinSettings(launch, worker));
       const join = () => joinWithToken({ ...connection, worker, name, address, config }, session, deps);
       // All machines may start at the same time, the first one of the cluster too.
-      return whileUnreachable(join, signal);
+      await whileUnreachable(join, signal);
+    } else {
+      await bootstrap(client, { name, address, config: { ...launch.cluster, ...launch.node }, timeout }, deps);
     }
-    await bootstrap(client, { name, address, config: { ...launch.cluster, ...launch.node }, timeout }, deps);
     if (launch.token !== "") {
       const body: InvitationRequest = { token: launch.token, ttl: always, port };
       await client
         .query("POST", "/k8sd/cluster/invitations", { body, signal })
         .catch(failing("Could not create the token for other machines."));
     }
-    deps.print("The cluster has started.\n");
+    if (launch.join === undefined) deps.print("The cluster has started.\n");
   });
 }
 

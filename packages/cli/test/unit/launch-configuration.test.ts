@@ -11,7 +11,7 @@ extraKubeletArgs:
 extraKubeAPIServerArgs:
   --authorization-mode: RBAC,Node
   --event-ttl: null
-extraCNIEnv: { IPv4_SUPPORT: "true" }
+extraCNIEnv: { IPv4_SUPPORT: "true", CALICO_VETH_MTU: 1400 }
 ---
 version: 0.2.0
 addons:
@@ -49,7 +49,7 @@ describe("a launch configuration", () => {
     expect([token, join, ignored]).toEqual([
       "my-token-with-32-random-characters",
       undefined,
-      ["addon minio", "extraCNIEnv"],
+      ["addon minio", "extraCNIEnv.CALICO_VETH_MTU"],
     ]);
   });
 
@@ -92,5 +92,25 @@ describe("a launch configuration", () => {
 
   test("is refused when it is too large", () => {
     expect(() => readLaunchConfiguration("\n".repeat(200_000))).toThrow("line 100001: the document is too large.");
+  });
+});
+
+test.each([
+  ["{ IPv4_SUPPORT: true }", undefined, undefined],
+  ["{ IPv4_CLUSTER_CIDR: 10.2.0.0/16, IPv6_CLUSTER_CIDR: 'fd02::/64' }", "10.2.0.0/16", undefined],
+  ["{ IPv6_SUPPORT: true, IPv6_CLUSTER_CIDR: 'fd02::/64' }", "10.1.0.0/16,fd02::/64", "10.152.183.0/24,fd98::/108"],
+  ["{ IPv4_SUPPORT: 'false', IPv6_SUPPORT: 'true' }", "fd01::/64", "fd98::/108"],
+])("extraCNIEnv %s gives the cluster its ranges", (settings, pods, services) => {
+  const { cluster, ignored } = readLaunchConfiguration(`extraCNIEnv: ${settings}`);
+  expect([cluster["pod-cidr"], cluster["service-cidr"], ignored]).toEqual([pods, services, []]);
+});
+
+test("arguments may be numbers, and a worker names the token that it cannot use", () => {
+  const text = `extraKubeletArgs: { --max-pods: 250, --v: null }
+persistentClusterToken: my-token-with-32-random-characters
+join: { url: a, worker: true }`;
+  expect(readLaunchConfiguration(text)).toMatchObject({
+    node: { "extra-node-kubelet-args": { "--max-pods": "250", "--v": null } },
+    ...{ token: "", ignored: ["persistentClusterToken of a worker"] },
   });
 });
