@@ -66,9 +66,20 @@ describe.skipIf(reason !== undefined)("a cluster that is managed through the age
     expect(await ask("PATCH", '{"spec":{"disableWorkloads":true}}')).toMatchObject({ status: { unschedulable: true } });
     await expect.poll(pods, { timeout: 120_000, interval: 500 }).toBe(0);
 
+    const files = async () =>
+      (
+        await host.run(
+          "sh",
+          "-c",
+          "find /etc/kubernetes /etc/cni /etc/containerd /etc/sysctl.d -type f | sort | xargs sha256sum",
+        )
+      ).stdout;
+    const installed = await files();
+    expect(await ask("POST", JSON.stringify({ spec: { version } }))).not.toHaveProperty("spec");
     await host.cutPower();
     await host.boot();
     await becomesReady(host);
+    expect(await files()).toBe(installed);
     expect(await pods()).toBe(0);
     await ask("PATCH", '{"spec":{"disableWorkloads":false}}');
     await expect.poll(pods, { timeout: 120_000, interval: 500 }).toBe(2);

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempDisposable, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, readFile, writeFile } from "node:fs/promises";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import type { JsonValue } from "@bufbuild/protobuf";
@@ -10,7 +10,7 @@ import { type AgentMethodName, agentMethods, agentProto } from "../../../src/htt
 import { codecsOf } from "../../../src/http/agent-api/proto-file.ts";
 import { reflectionProtos } from "../../../src/http/agent-api/reflection.ts";
 import { version } from "../../../src/version.ts";
-import { createNode, freePort, type TestNode } from "../lifecycle/join/nodes.ts";
+import { bootstrap, createNode, freePort, type TestNode } from "../lifecycle/join/nodes.ts";
 import { type Answer, call } from "./fixtures.ts";
 
 interface Credentials {
@@ -307,8 +307,11 @@ spec:
       return CertsInfo.find(({ name }) => name === "apiserver");
     };
     expect(await first()).toMatchObject({ expiryDate: expect.stringMatching(/^\w{3} \d\d, \d{4} \d\d:\d\d UTC$/) });
+    const certificate = () => readFile(join(node.paths.pki, "apiserver.crt"), "utf8");
+    const before = await certificate();
     const { status, text } = await rest("DELETE", "/api/v1alpha1/certs");
     expect([status, JSON.parse(text)]).toEqual([200, {}]);
+    expect(await certificate()).not.toBe(before);
   });
 
   test("measures the process, its requests and the cluster", async () => {
@@ -316,6 +319,17 @@ spec:
     const value = (name: string) => Number(new RegExp(`^${name}(?:\\{[^}]*\\})? (\\S+)$`, "m").exec(text)?.[1]);
     expect(value("war_machine_agent_process_resident_memory_bytes")).toBeGreaterThan(1e7);
     expect(value("war_machine_agent_process_open_fds")).toBeGreaterThan(3);
+    const ofProcess = ["virtual_memory_bytes", "cpu_seconds_total", "max_fds", "start_time_seconds"];
+    const ofCalls = ["started_total", "msg_received_total", "msg_sent_total", "handling_seconds_count"];
+    for (const name of [
+      ...ofProcess.map((each) => `war_machine_agent_process_${each}`),
+      ...ofCalls.map((each) => `grpc_server_${each}`),
+      ...["nodejs_threads", "nodejs_heap_used_bytes"],
+    ]) {
+      expect(value(name), name).toBeGreaterThan(0);
+    }
+    expect(text).toMatch(/^war_machine_agent_process_virtual_memory_max_bytes /m);
+    expect(text).toMatch(/^nodejs_gc_duration_seconds_count \d+$/m);
     expect(value("cluster_installation_status")).toBe(1);
     expect(value("cluster_installation_timestamp_seconds")).toBeCloseTo(Date.now() / 1000, -3);
     expect(text).toMatch(/^grpc_server_handled_total\{grpc_code="OK",grpc_method="GetCerts".*\} \d+$/m);
@@ -333,6 +347,28 @@ spec:
     ).toEqual(["Install: Completed", ...Array.from({ length: 3 }, () => "Reset Certs: Completed"), "Reset: Completed"]);
     const { tasks } = JSON.parse((await rest("GET", `${clusterPath}/tasks`)).text);
     expect(tasks.length).toBeGreaterThan(2);
+  });
+
+  test("notices a cluster that somebody creates and deletes behind its back", async () => {
+    await bootstrap(node);
+    await expect.poll(phase).toBe("Provisioned");
+    const { reconciler } = JSON.parse((await rest("GET", "/api/v1alpha1/reconciler")).text);
+    expect(reconciler).toEqual({ name: "cluster-status-reconciler", status: expect.any(String) });
+    expect((await node.call("POST", "/1.0/k8sd/cluster/leave", { force: true })).json.error).toBe("");
+    await expect.poll(phase).toBe("Deleted");
+  });
+
+  test("ends a creation at the task that fails, and tells why", async () => {
+    const { port } = new URL(`https://${address}`);
+    await control("PUT", "", {
+      address,
+      "node-address": node.address,
+      config: { "disable-system-tuning": true, "etcd-port": Number(port) },
+    });
+    await rest("POST", clusterPath, { spec: { version: "1.36.3" } });
+    await expect.poll(phase).toBe("Failed");
+    expect(JSON.stringify((await cluster()).status.conditions)).toContain(port);
+    expect(await node.leftovers()).toEqual([]);
   });
 
   test("keeps its settings for new clusters, and no secrets", async () => {

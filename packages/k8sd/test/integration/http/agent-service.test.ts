@@ -88,12 +88,17 @@ describe("the agent API on a node with Kubernetes", () => {
         return run([], { phase, nodes: [] });
       },
     };
-    const { call } = serviceOf({ upgrade });
+    const { call } = serviceOf({ upgrade }, { request: "bootstrap", wish: { disableWorkloads: true } });
     await expect(call("UpgradeCluster", { spec: { version: "1.37.1" } })).rejects.toMatchObject({
       kind: "conflict",
       message: expect.stringContaining("the release that waits has v1.37.0"),
     });
     const upgrading = await call("UpgradeCluster", { spec: { version: "1.37.0" } });
-    expect(upgrading).toMatchObject({ status: { phase: "Upgrading" } });
+    expect(upgrading).toMatchObject({ spec: { disableWorkloads: true }, status: { phase: "Upgrading" } });
+    await expect(call("PatchCluster", { spec: { disableWorkloads: false } })).rejects.toMatchObject({
+      kind: "conflict",
+    });
+    phase = "done";
+    expect(await call("GetCluster")).toMatchObject({ spec: { disableWorkloads: true } });
   });
 });

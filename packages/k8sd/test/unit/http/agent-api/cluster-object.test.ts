@@ -82,6 +82,14 @@ describe("the Cluster object", () => {
 
   const spec = { version: "v1.36.3" };
 
+  test("takes a pair of ranges for both IP families", () => {
+    const networking = { podSubnet: "10.244.0.0/16,fd01::/56", svcSubnet: "10.245.0.0/16,fd98::/108" };
+    expect(bootstrapConfigOf(readCluster(JSON.stringify({ spec: { ...spec, networking } })), installed)).toMatchObject({
+      "pod-cidr": networking.podSubnet,
+      "service-cidr": networking.svcSubnet,
+    });
+  });
+
   test.each([
     ["spec", {}],
     ["spec.version", { spec: { clusterType: "kubeadm" } }],
