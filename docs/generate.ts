@@ -6,6 +6,7 @@ import { runCli } from "../packages/cli/src/cli.ts";
 import { allComponents } from "../packages/k8sd/src/components/all-components.ts";
 import { createPaths, type Paths } from "../packages/k8sd/src/host/paths.ts";
 import { unitName } from "../packages/k8sd/src/host/services/unit-file.ts";
+import { authorityRows, issuedCertificateRows, keyRows, lifetimesText } from "./certificates.ts";
 import { certificateRows, clusterKeyRows, fileKeyRows } from "./configuration.ts";
 import { brokenLinks } from "./links.ts";
 
@@ -62,6 +63,20 @@ function apiPage(): string {
       Object.entries(access).map(([rule, meaning]) => [`\`${rule}\``, meaning]),
     ),
   ].join("\n");
+}
+
+function certificatesPage(): string {
+  return [
+    "# Certificates and keys",
+    note,
+    `${lifetimesText} [k8sd renews them](../certificates.md) without a restart of a program.\nFiles are below \`/etc/kubernetes\`, and \`state\` is \`/var/snap/k8s/common/var/lib/k8sd/state\`. The names are those of a node n1 at 10.0.0.5.`,
+    table(
+      ["certificate", "file", "nodes", "signed by", "subject", "usage", "names", "a new one is used by"],
+      issuedCertificateRows(),
+    ),
+    table(["CA", "file", "nodes", "its key on control planes is"], authorityRows()),
+    table(["key", "nodes", "purpose", "replaced by"], keyRows),
+  ].join("\n\n");
 }
 
 type Keys<T> = { readonly [K in keyof T]: T[K] extends string ? string : Keys<T[K]> };
@@ -250,6 +265,7 @@ export const helpText = ${JSON.stringify(`${await help([])}\n`)
 `,
   "reference/api.md": `${apiPage()}\n`,
   "reference/openapi.json": `${JSON.stringify(openApiDocument(), undefined, 2)}\n`,
+  "reference/certificates.md": `${certificatesPage()}\n`,
   "reference/files.md": `${filesPage()}\n`,
   "reference/cli.md": `${["# Command line", note, ...(await commandSections([]))].join("\n\n")}\n`,
   "reference/configuration.md": withTables(await read("reference/configuration.md"), {

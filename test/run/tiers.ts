@@ -39,6 +39,7 @@ export const tiers: readonly Tier[] = [
       "test/scenarios/address/late-address.test.ts",
       "test/scenarios/address/other-networks.test.ts",
       "test/scenarios/agent-api/kubernetes.test.ts",
+      "test/scenarios/certificates/own-authority.test.ts",
       "test/scenarios/certificates/renewal.test.ts",
       "test/scenarios/certificates/rotation.test.ts",
       "test/scenarios/ceph/ceph.test.ts",

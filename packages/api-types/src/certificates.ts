@@ -90,7 +90,8 @@ export const memberAuthorities = z.object({
 export type MemberAuthorities = z.infer<typeof memberAuthorities>;
 
 export const rotateAuthoritiesRequest = z.strictObject({
-  action: z.enum(["begin", "finish", "revert"]).default("begin"),
+  /** "begin" also continues after "pause". */
+  action: z.enum(["begin", "pause", "finish", "revert"]).default("begin"),
   /** Only for "finish": also while Pods may use tokens of the old key, and workers the old CAs. */
   force: z.boolean().default(false),
 });
@@ -102,6 +103,8 @@ export const authorityRotation = z.object({
    * the old ones sign again; "done": the old ones end; "none": nothing is being replaced.
    */
   phase: z.enum(["none", "seal", "trust", "sign", "issue", "revert", "done"]),
+  /** Nodes complete the phase, and the next one does not begin. */
+  paused: z.literal(true).optional(),
   /** Names of the nodes that have not completed the phase. */
   "waiting-for": z.array(z.string()),
   /** When the old key and CAs can end. Present when all nodes use the new ones. */
@@ -134,6 +137,8 @@ export type CertificateAuthorityStatus = z.infer<typeof certificateAuthorityStat
 export const certificatesStatusResponse = z.object({
   certificates: z.array(certificateStatus),
   "certificate-authorities": z.array(certificateAuthorityStatus),
+  /** Beyond the contract, on control planes. */
+  "datastore-certificates": z.array(certificateStatus).optional(),
 });
 export type CertificatesStatusResponse = z.infer<typeof certificatesStatusResponse>;
 

@@ -194,7 +194,8 @@ export function createMemberControllers(
   const kubeAs = (program: "kubelet" | "proxy") => async () => {
     const path = host.paths.kubeconfig[program];
     const content = await readKubeconfig(path);
-    if (content === undefined) throw new AppError("unavailable", `cannot connect to Kubernetes: ${path} is missing`);
+    if (content === undefined)
+      throw new AppError("unavailable", `cannot connect to Kubernetes: ${path} or its certificate is missing`);
     return createKubeClient(content);
   };
 

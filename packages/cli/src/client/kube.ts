@@ -6,8 +6,12 @@ import { failing } from "../cli-error.ts";
 import { readText } from "./transport.ts";
 
 interface Kubeconfig {
-  readonly clusters: readonly { readonly cluster: { readonly server: string; "certificate-authority-data": string } }[];
+  readonly clusters: readonly {
+    readonly name: string;
+    readonly cluster: { readonly server: string; "certificate-authority-data": string };
+  }[];
   readonly users: readonly {
+    readonly name: string;
     readonly user: { readonly "client-certificate-data": string; readonly "client-key-data": string };
   }[];
 }
@@ -22,7 +26,9 @@ export async function openKube(root: string, signal: AbortSignal) {
     failing("Cannot read the administrator's kubeconfig. Run this on a control plane."),
   );
   const { clusters, users } = parse(kubeconfig) as Kubeconfig;
-  const [cluster, user] = [clusters[0]?.cluster, users[0]?.user];
+  // kubectl sorts entries that a person adds before k8sd's own.
+  const cluster = (clusters.find(({ name }) => name === "k8s") ?? clusters[0])?.cluster;
+  const user = (users.find(({ name }) => name === "k8s-user") ?? users[0])?.user;
   const pem = (text: string | undefined) => Buffer.from(text ?? "", "base64");
   const identity = {
     ca: pem(cluster?.["certificate-authority-data"]),

@@ -7,8 +7,9 @@ import { subcommand, timeoutFlag } from "../usage.ts";
 
 export function certsStatusCommand(deps: CliDeps): Command {
   const command = subcommand("certs-status", "Display the certificates of this node and when they expire", deps);
+  command.option("--all", "also those of the datastore");
   timeoutFlag(command, "1m30s");
-  return command.action(async ({ timeout }: CommonOptions) => {
+  return command.action(async ({ timeout, all }: CommonOptions & { readonly all?: true }) => {
     const client = await connect(command, deps);
     const { deadline } = await import("../client/client.ts");
     const signal = deadline(timeout);
@@ -20,6 +21,7 @@ export function certsStatusCommand(deps: CliDeps): Command {
         throw new CliError(text, { cause: error });
       });
     const { certificatesText } = await import("../format/certificates.ts");
-    deps.print(certificatesText(status, Date.now()));
+    const certificates = [...status.certificates, ...((all && status["datastore-certificates"]) || [])];
+    deps.print(certificatesText({ ...status, certificates }, Date.now()));
   });
 }

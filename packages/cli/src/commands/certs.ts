@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { CliError, failing } from "../cli-error.ts";
 import { type CommonOptions, openSession } from "../daemon-session.ts";
 import type { CliDeps } from "../deps.ts";
+import type { SigningRequest } from "../format/signing-requests.ts";
 import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../usage.ts";
 
 const path = "/k8sd/certificates/rotation";
@@ -13,6 +14,7 @@ export function certsCommand(deps: CliDeps): Command {
   command.addCommand(rotateCommand(deps));
   command.addCommand(rotationCommand(deps));
   command.addCommand(csrCommand(deps));
+  command.addCommand(requestsCommand(deps));
   return command;
 }
 
@@ -45,7 +47,28 @@ function csrCommand(deps: CliDeps): Command {
   });
 }
 
+function requestsCommand(deps: CliDeps): Command {
+  const command = subcommand(
+    "requests",
+    "List the certificate requests in Kubernetes, with the reasons of refusals",
+    deps,
+  );
+  timeoutFlag(command, "1m30s");
+  return command.action(async (options: CommonOptions) => {
+    const { signal } = await openSession(command, deps, options);
+    const [{ openKube }, { signingRequestsText }] = await Promise.all([
+      import("../client/kube.ts"),
+      import("../format/signing-requests.ts"),
+    ]);
+    const requests = await (await openKube(deps.root, signal))
+      .list<SigningRequest>("/apis/certificates.k8s.io/v1/certificatesigningrequests")
+      .catch(failing("Failed to list the certificate requests."));
+    deps.print(`${signingRequestsText(requests)}\n`);
+  });
+}
+
 interface RotateOptions extends CommonOptions {
+  readonly pause?: true;
   readonly finish?: true;
   readonly revert?: true;
   readonly force?: boolean;
@@ -53,17 +76,20 @@ interface RotateOptions extends CommonOptions {
 
 function rotateCommand(deps: CliDeps): Command {
   const command = subcommand("rotate", "Replace the cluster's CAs and the key for service accounts", deps)
+    .option("--pause", "begin no further step until this command runs again")
     .option("--finish", "end the old ones, when all nodes use the new ones")
     .option("--revert", "return to the old ones")
     .option("--force", "with --finish: also while Pods may use old tokens, or workers old CAs");
   outputFlag(command);
   durationFlag(command, "--timeout", "the max time to wait for all nodes", "15m");
-  return command.action(async ({ finish, revert, force = false, ...options }: RotateOptions) => {
+  return command.action(async ({ pause, finish, revert, force = false, ...options }: RotateOptions) => {
     if (finish && revert) throw new CliError("Error: --finish and --revert cannot be used together.\n");
+    if (pause && (finish || revert)) throw new CliError("Error: --pause cannot be used with --finish or --revert.\n");
     if (force && !finish) throw new CliError("Error: --force can only be used with --finish.\n");
     const { client, signal, print } = await openSession(command, deps, options);
     const { setTimeout: sleep } = await import("node:timers/promises");
-    const body: RotateAuthoritiesRequest = { action: finish ? "finish" : revert ? "revert" : "begin", force };
+    const action = (pause && "pause") ?? (finish && "finish") ?? (revert && "revert") ?? "begin";
+    const body: RotateAuthoritiesRequest = { action, force };
     let state = await client
       .query<AuthorityRotation>("POST", path, { signal, body })
       .catch(failing("Failed to replace the CAs."));
@@ -78,7 +104,8 @@ function rotateCommand(deps: CliDeps): Command {
 }
 
 /** False when nothing happens any more without an administrator. */
-function isChanging({ phase, "waiting-for": waiting, "finish-from": from }: AuthorityRotation): boolean {
+function isChanging({ phase, paused, "waiting-for": waiting, "finish-from": from }: AuthorityRotation): boolean {
+  if (paused) return false;
   if (phase === "revert") return waiting.length > 0;
   return phase !== "none" && from === undefined;
 }

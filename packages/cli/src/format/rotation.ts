@@ -4,7 +4,7 @@ import type { YamlValue } from "./yaml.ts";
 
 export function rotationOutput(state: AuthorityRotation): Output {
   return {
-    plain: () => rotationText(state),
+    plain: () => `${rotationText(state)}${state.paused ? " The next step waits for 'k8s certs rotate'." : ""}`,
     notes: () =>
       state.external.length === 0
         ? ""

@@ -1,6 +1,7 @@
 import { errorReport } from "@k8sd/lib/app-error.ts";
 import type { Notice } from "../node/notices.ts";
 import type { IssuedRow } from "../node/own-certificates.ts";
+import { shownName } from "../pki/certificate-table.ts";
 import type { CertificateFacts } from "../pki/without-outdated.ts";
 
 export interface PresentCertificate {
@@ -23,7 +24,7 @@ export function unreadableNotice(problems: readonly string[]): Notice {
 }
 
 export function externalNotice(certificates: Certificates, now: number): Notice {
-  const list = certificates.map(({ row }) => row.publicName ?? row.name).join(", ");
+  const list = certificates.map(({ row }) => shownName(row)).join(", ");
   const message = `the cluster does not have the CA keys for these certificates, and the first of them ${endOf(certificates, now)}: ${list}. Replace them with 'k8s refresh-certs --external-certificates'`;
   return { reason: "External", message, ...unlessExpired(certificates, now) };
 }

@@ -2,7 +2,6 @@ import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import type { Exclusive } from "@k8sd/lib/exclusive.ts";
-import { readTextIfThere } from "@k8sd/lib/read-file.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeContext } from "../node/context.ts";
 import {
@@ -16,6 +15,7 @@ import {
   renewOwn,
   requestsOf,
   requestWithNewKeys,
+  withoutRemoved,
   writingCertificates,
 } from "../node/own-certificates.ts";
 import { nodeIdentityOf } from "../node/pki.ts";
@@ -24,7 +24,7 @@ import type { IdentityStore } from "../node-db/identity.ts";
 import type { PeerClient } from "../peers/client.ts";
 import type { CertificateRow } from "../pki/certificate-table.ts";
 import { readPrivateKey } from "../pki/keys.ts";
-import { noNames, readSans, type SubjectAltNames } from "../pki/name-encoding.ts";
+import type { SubjectAltNames } from "../pki/name-encoding.ts";
 import type { NodeIdentity } from "../pki/node-identity.ts";
 import { matchesKey } from "../pki/verify.ts";
 import { lifetimeOf, readFacts, renewalTime } from "../pki/without-outdated.ts";
@@ -111,7 +111,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
       try {
         const found = await readOne(node, row);
         if (found !== undefined) present.push(found);
-        else if (row.stored.in === "pki") missing.push(row);
+        else missing.push(row);
       } catch (error) {
         problems.push(`${certificateFile(node, row, "crt")}: ${errorText(error)}`);
       }
@@ -133,11 +133,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   /** @returns certificates whose CA key the cluster does not have */
   async function renewOnControlPlane(node: LocalNode, due: readonly Present[]): Promise<readonly Present[]> {
     if (due.length === 0) return [];
-    const foreign = await issue(node, {
-      rows: due.map(({ row }) => row),
-      // Also names that only a supplied certificate has.
-      more: (row) => withoutRemoved(node, due.find((each) => each.row === row)?.facts ?? noNames),
-    });
+    const foreign = await issue(node, { rows: due.map(({ row }) => row) });
     return due.filter(({ row }) => foreign.includes(row));
   }
 
@@ -167,12 +163,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   /** Issues deleted certificates again, as far as the cluster has the keys of their CAs. */
   async function replaceDeleted(node: LocalNode, rows: readonly IssuedRow[], signal: AbortSignal): Promise<void> {
     if (node.spec.role !== "worker") {
-      for (const row of rows) {
-        // A certificate whose key alone is missing may have names of its own.
-        const rest = await readTextIfThere(certificateFile(node, row, "crt"));
-        const names = rest ? withoutRemoved(node, readFacts(rest, row.name)) : noNames;
-        await issue(node, { rows: [row], newKeys: true, more: () => names });
-      }
+      await issue(node, { rows, newKeys: true });
       return;
     }
     const sign = (requests: Record<string, string>) => askControlPlane(requests, signal);
@@ -192,7 +183,11 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
     const seal = await deps.seal();
     const secrets = await readClusterSecrets(host.paths, seal);
     const { lifetimeMs } = deps;
-    const { files, pki, foreign } = await renewOwn(node, secrets, new Date(now()), { ...options, lifetimeMs });
+    const { files, pki, foreign } = await renewOwn(node, secrets, new Date(now()), {
+      ...options,
+      lifetimeMs,
+      keepsNames: true,
+    });
     for (const file of files) await writeFileAtomic(file);
     await shareCertificates(host.paths, seal, pki);
     report(Object.keys(pki));
@@ -303,14 +298,6 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
 
 const includesAll = (has: SubjectAltNames, wanted: SubjectAltNames): boolean =>
   wanted.dns.every((name) => has.dns.includes(name)) && wanted.ip.every((ip) => has.ip.includes(ip));
-
-function withoutRemoved({ config }: LocalNode, names: SubjectAltNames): SubjectAltNames {
-  const removed = readSans(config.apiserver["removed-sans"] ?? [], "removed-sans");
-  return {
-    dns: names.dns.filter((name) => !removed.dns.includes(name)),
-    ip: names.ip.filter((ip) => !removed.ip.includes(ip)),
-  };
-}
 
 /** From 0 to 1, different for each node. The ID is derived from a hash. */
 function spreadOf({ nodeId }: Pick<LocalNode, "nodeId">): number {

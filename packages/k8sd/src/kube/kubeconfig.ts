@@ -1,4 +1,4 @@
-import { dirname, join } from "node:path";
+import { dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { hostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
@@ -23,6 +23,9 @@ export interface KubeconfigReference extends KubeconfigCluster {
   readonly credentials: string;
 }
 
+/** The names of k8sd's entries. People add others, and make them the current context. */
+const own = { cluster: "k8s", user: "k8s-user" };
+
 /** Far above any kubeconfig with embedded certificates. */
 const maxKubeconfigBytes = 1024 * 1024;
 
@@ -41,12 +44,12 @@ export function renderKubeconfig(content: KubeconfigContent | KubeconfigReferenc
       kind: "Config",
       clusters: [
         {
-          name: "k8s",
+          name: own.cluster,
           cluster: { "certificate-authority-data": encode(content.certificateAuthority), server: content.server },
         },
       ],
-      users: [{ name: "k8s-user", user }],
-      contexts: [{ name: "k8s", context: { cluster: "k8s", user: "k8s-user" } }],
+      users: [{ name: own.user, user }],
+      contexts: [{ name: "k8s", context: own }],
       "current-context": "k8s",
       preferences: {},
     },
@@ -54,7 +57,7 @@ export function renderKubeconfig(content: KubeconfigContent | KubeconfigReferenc
   );
 }
 
-/** Reads the current context of a kubeconfig with embedded certificates. */
+/** Reads k8sd's entries of a kubeconfig with embedded certificates, or else its current context. */
 export function parseKubeconfig(text: string): KubeconfigContent {
   const { user, ...cluster } = parseContext(text);
   return {
@@ -64,16 +67,19 @@ export function parseKubeconfig(text: string): KubeconfigContent {
   };
 }
 
-/** Reads a kubeconfig whose certificate and key may be in another file. @returns undefined when there is none */
+/**
+ * Reads a kubeconfig whose certificate and key may be in another file.
+ * @returns undefined when one of these files is missing or empty
+ */
 export async function readKubeconfig(
   path: string,
 ): Promise<(KubeconfigContent & Partial<KubeconfigReference>) | undefined> {
   const text = await readTextIfThere(path);
-  if (text === undefined) return undefined;
+  if (!text) return undefined;
   const known = parseEither(text);
   if (!("credentials" in known)) return known;
-  const pem = await readTextIfThere(join(dirname(path), known.credentials));
-  if (pem === undefined) throw invalid(`${known.credentials} is missing`);
+  const pem = await readTextIfThere(resolve(dirname(path), known.credentials));
+  if (!pem) return undefined;
   const keyAt = pem.search(/^-----BEGIN [A-Z ]*PRIVATE KEY-----/m);
   if (keyAt < 0) throw invalid(`${known.credentials} has no key`);
   return { ...known, certificate: pem.slice(0, keyAt), key: pem.slice(keyAt) };
@@ -84,7 +90,7 @@ export function renderCredentials({ certificate, key }: Pick<KubeconfigContent, 
   return `${certificate.trimEnd()}\n${key}`;
 }
 
-/** Moves the certificate and the key of the current context to another file. Everything else stays, also other contexts. */
+/** Moves the certificate and the key of k8sd's user to another file. Everything else stays, also other contexts. */
 export function referTo(credentials: string, text: string): string {
   const known = parseEither(text);
   if ("credentials" in known)
@@ -116,7 +122,8 @@ function parseContext(text: string): KubeconfigCluster & { readonly user: unknow
   } catch (cause) {
     throw invalid("it is not YAML", cause);
   }
-  const context = named(document, "contexts", textOf(document, "current-context"), "context");
+  const hasOwn = entryOf(document, "users", own.user) && entryOf(document, "clusters", own.cluster);
+  const context = hasOwn ? own : named(document, "contexts", textOf(document, "current-context"), "context");
   const cluster = named(document, "clusters", textOf(context, "cluster"), "cluster");
   const user = named(document, "users", textOf(context, "user"), "user");
   const server = textOf(cluster, "server");
@@ -128,7 +135,7 @@ function parseContext(text: string): KubeconfigCluster & { readonly user: unknow
   };
 }
 
-/** Replaces certificates and the key of the current context. Everything else stays, also other contexts. */
+/** Replaces certificates and the key of k8sd's entries. Everything else stays, also other contexts. */
 export function replaceCertificates(text: string, changes: Partial<Omit<KubeconfigContent, "server">>): string {
   const known = parseKubeconfig(text);
   const next = { ...known, ...changes };
@@ -140,7 +147,7 @@ export function replaceCertificates(text: string, changes: Partial<Omit<Kubeconf
   return isDeepStrictEqual(parseKubeconfig(replaced), next) ? replaced : renderKubeconfig(next);
 }
 
-/** Replaces the CA of the current context. */
+/** Replaces the CA of k8sd's cluster. */
 export function replaceAuthority(text: string, certificateAuthority: string): string {
   const known = parseEither(text);
   if (!("credentials" in known)) return replaceCertificates(text, { certificateAuthority });
@@ -167,9 +174,13 @@ function textOf(holder: unknown, key: string): string {
   return value;
 }
 
-function named(document: unknown, list: string, name: string, content: string): unknown {
+function entryOf(document: unknown, list: string, name: string): unknown {
   const entries = field(document, list);
-  const entry = Array.isArray(entries) ? entries.find((candidate) => field(candidate, "name") === name) : undefined;
+  return Array.isArray(entries) ? entries.find((candidate) => field(candidate, "name") === name) : undefined;
+}
+
+function named(document: unknown, list: string, name: string, content: string): unknown {
+  const entry = entryOf(document, list, name);
   if (entry === undefined) throw invalid(`${list} has no entry ${JSON.stringify(name)}`);
   return field(entry, content);
 }

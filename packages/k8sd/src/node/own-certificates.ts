@@ -1,16 +1,25 @@
-import { join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { readTextIfThere } from "@k8sd/lib/read-file.ts";
 import type { FileSpec } from "@k8sd/lib/write-file.ts";
-import { readKubeconfig, referTo, renderCredentials, replaceCertificates } from "../kube/kubeconfig.ts";
+import {
+  readKubeconfig,
+  referTo,
+  renderCredentials,
+  renderKubeconfig,
+  replaceCertificates,
+  serverUrl,
+} from "../kube/kubeconfig.ts";
 import { type AuthorityName, authorityTable } from "../pki/authority-table.ts";
 import { type Authority, issueCertificate } from "../pki/certificate.ts";
 import { type CertificateRow, certificateTable } from "../pki/certificate-table.ts";
 import { createCsr } from "../pki/csr.ts";
 import { generateKey, privateKeyPem, publicKeyOf, readPrivateKey } from "../pki/keys.ts";
 import { lifetimes } from "../pki/lifetimes.ts";
-import { altNames, noNames, type SubjectAltNames } from "../pki/name-encoding.ts";
+import { altNames, noNames, readSans, type SubjectAltNames } from "../pki/name-encoding.ts";
 import type { PemPair, SuppliedPki } from "../pki/supplied.ts";
+import { unlessInvalid } from "../pki/unless-invalid.ts";
 import { withChain } from "../pki/with-chain.ts";
 import { readFacts } from "../pki/without-outdated.ts";
 import { readCertificates } from "../pki/x509.ts";
@@ -51,18 +60,42 @@ export function authorityFile({ spec }: Pick<LocalNode, "spec">, name: Authority
   return join(spec.paths.pki, `${file}.crt`);
 }
 
-/** Returns undefined when the node does not have the certificate. */
+/** Returns undefined when a file of the certificate is missing, or empty as after a full disk. */
 export async function readPair(node: Pick<LocalNode, "spec">, row: CertificateRow): Promise<PemPair | undefined> {
   const path = certificateFile(node, row, "crt");
   if (row.stored.in === "kubeconfig") {
     const known = await readKubeconfig(path);
-    if (known?.credentials === undefined || known.credentials === row.stored.credentials) return known;
+    const at = (file = "") => resolve(node.spec.paths.kubernetes, file);
+    if (known?.credentials === undefined || at(known.credentials) === at(row.stored.credentials)) return known;
     throw new AppError("invalid", `somebody put the credentials into ${known.credentials}, which k8sd does not renew`);
   }
-  const text = await readTextIfThere(path);
-  if (text === undefined) return undefined;
+  const certificate = await readTextIfThere(path);
   const key = await readTextIfThere(certificateFile(node, row, "key"));
-  return key === undefined ? undefined : { certificate: text, key };
+  return certificate && key ? { certificate, key } : undefined;
+}
+
+/** The names that a certificate keeps when it is replaced, also those that only a supplied one has. */
+export async function keptNames(node: LocalNode, row: CertificateRow): Promise<SubjectAltNames> {
+  const text = row.stored.in === "kubeconfig" ? "" : await readTextIfThere(certificateFile(node, row, "crt"));
+  const facts = text ? unlessInvalid(() => readFacts(text, row.name)) : undefined;
+  return withoutRemoved(node, facts ?? noNames);
+}
+
+export function withoutRemoved({ config }: LocalNode, names: SubjectAltNames): SubjectAltNames {
+  const removed = readSans(config.apiserver["removed-sans"] ?? [], "removed-sans");
+  return {
+    dns: names.dns.filter((name) => !removed.dns.includes(name)),
+    ip: names.ip.filter((ip) => !removed.ip.includes(ip)),
+  };
+}
+
+async function newKubeconfig(node: Pick<LocalNode, "spec">, pair: PemPair): Promise<string> {
+  const certificateAuthority = await readFile(authorityFile(node, "ca"), "utf8");
+  return renderKubeconfig({
+    server: serverUrl(node.spec.loopback, node.spec.securePort),
+    certificateAuthority,
+    ...pair,
+  });
 }
 
 /** Programs of Kubernetes look for another client certificate every five minutes. */
@@ -87,7 +120,8 @@ export async function filesOfPair(
   const path = certificateFile(node, row, "crt");
   if (row.stored.in === "kubeconfig") {
     const { credentials } = row.stored;
-    const text = (await readTextIfThere(path)) ?? "";
+    const before = await readTextIfThere(path);
+    const text = before || (await newKubeconfig(node, { certificate, key: key ?? "" }));
     if (credentials === undefined) {
       const content = replaceCertificates(text, { certificate, ...(key === undefined ? {} : { key }) });
       return [{ path, content, mode: 0o600 }];
@@ -99,7 +133,9 @@ export async function filesOfPair(
     const endsSoon =
       present !== undefined && readFacts(present.certificate, row.name).notAfter.getTime() - now.getTime() < reloadMs;
     // A program restarts when its kubeconfig is written (`credentials` of its service).
-    return content === text && !restart && !endsSoon ? [file] : [file, { path, content, mode: 0o600 }];
+    return content === before && present !== undefined && !restart && !endsSoon
+      ? [file]
+      : [file, { path, content, mode: 0o600 }];
   }
   const file = { path, content: certificate, mode: 0o600 };
   return key === undefined ? [file] : [{ path: certificateFile(node, row, "key"), content: key, mode: 0o600 }, file];
@@ -118,8 +154,8 @@ export interface RenewOptions {
   readonly rows?: readonly IssuedRow[];
   /** Default: one year. */
   readonly lifetimeMs?: number | undefined;
-  /** Further names of a certificate, in addition to those of the node. */
-  readonly more?: (row: IssuedRow) => SubjectAltNames;
+  /** Also the `keptNames`, in addition to those of the node. */
+  readonly keepsNames?: boolean;
   /** Default: the keys stay. */
   readonly newKeys?: boolean;
   readonly restart?: boolean;
@@ -133,7 +169,7 @@ export async function renewOwn(
   {
     rows = addressRows(node),
     lifetimeMs = lifetimes.leaf,
-    more = () => noNames,
+    keepsNames = false,
     newKeys = false,
     restart = false,
   }: RenewOptions = {},
@@ -149,10 +185,10 @@ export async function renewOwn(
       continue;
     }
     const pair = await readPair(node, row);
-    // A deleted certificate comes back with a new key. A kubeconfig has more than these two.
-    if (pair === undefined && !(newKeys && row.stored.in === "pki")) continue;
+    // A deleted certificate comes back with a new key.
+    if (pair === undefined && !newKeys) continue;
     const own = row.names(identity, node.spec.role);
-    const further = more(row);
+    const further = keepsNames ? await keptNames(node, row) : noNames;
     const key =
       newKeys || pair === undefined ? generateKey() : readPrivateKey(pair.key, certificateFile(node, row, "key"));
     const leaf = issueCertificate(

@@ -30,7 +30,7 @@ export function nodeIdentityOf({ nodeId, spec, nodeConfig, config }: LocalNode):
     serviceIps: spec.network.serviceCidrs.map(firstServiceAddress),
     clusterDomain: spec.kubelet.clusterDomain,
     extraSans: [...nodeConfig.extraSans, ...(config.apiserver["extra-sans"] ?? [])].filter(
-      (name) => !config.apiserver["removed-sans"]?.includes(name),
+      (name) => !config.apiserver["removed-sans"]?.some((removed) => removed.toLowerCase() === name.toLowerCase()),
     ),
   };
 }

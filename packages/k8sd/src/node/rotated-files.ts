@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { isKind } from "@k8sd/lib/app-error.ts";
 import { readTextIfThere } from "@k8sd/lib/read-file.ts";
 import { type FileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { pkiFiles, replacementMarks } from "../components/certificates.ts";
@@ -9,6 +8,7 @@ import { authorityTable } from "../pki/authority-table.ts";
 import { certificateTable } from "../pki/certificate-table.ts";
 import { pemDecode, pemEncode } from "../pki/pem.ts";
 import type { SuppliedPki } from "../pki/supplied.ts";
+import { ignoreInvalid, unlessInvalid } from "../pki/unless-invalid.ts";
 import { isIssuedBy } from "../pki/verify.ts";
 import { withChain } from "../pki/with-chain.ts";
 import { readCertificates } from "../pki/x509.ts";
@@ -134,17 +134,4 @@ export async function runsWithFiles(node: LocalNode, { services }: Pick<Host, "s
   const names = runningComponents(node).map(({ name }) => name);
   if ((await findServiceChanges(node, node, services.files)).length > 0) return false;
   return (await services.statuses(names, signal)).every(({ state }) => state === "running");
-}
-
-/** People put other users into kubeconfigs, which k8sd then leaves alone, and files can be damaged. */
-export function unlessInvalid<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    return ignoreInvalid(error);
-  }
-}
-
-function ignoreInvalid(error: unknown): undefined {
-  if (!isKind(error, "invalid")) throw error;
 }

@@ -43,7 +43,7 @@ export type KubeconfigFile = "admin.conf" | "controller.conf" | "kubelet.conf" |
 export interface CertificateRow {
   /** Its configuration keys are `<name>-crt` and `<name>-key`. */
   readonly name: PairName;
-  /** Its name in `certs-status` and `refresh-certs`; absent where those do not know the certificate. */
+  /** Its name in the contract. Without one, `certs-status` and `refresh-certs` include it only on request. */
   readonly publicName?: string;
   /** Its name in errors. */
   readonly title: string;
@@ -198,6 +198,9 @@ export const certificateTable: readonly CertificateRow[] = [
     scope: "node",
   },
 ];
+
+/** Its name in commands, notices and metrics. */
+export const shownName = ({ publicName, name }: CertificateRow): string => publicName ?? name;
 
 export function certificateRow(name: PairName): CertificateRow {
   const row = certificateTable.find((candidate) => candidate.name === name);

@@ -29,6 +29,8 @@ export interface RotationRecord {
   readonly phase: RotationPhase;
   /** When all nodes had completed the phase, in milliseconds since the Unix epoch. */
   readonly completedAt?: number;
+  /** The next phase waits for an administrator. */
+  readonly isPaused?: boolean;
   /** In the phase "done": true when Kubernetes has the present CAs and tokens of the present key. */
   readonly isPublished?: boolean;
   /** In the phase "seal": ID of the seal key that ends. */

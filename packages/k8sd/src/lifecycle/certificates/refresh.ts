@@ -21,6 +21,7 @@ import {
   filesOfPair,
   type IssuedRow,
   issuedRows,
+  keptNames,
   readPair,
   renewOwn,
   requestWithNewKeys,
@@ -30,10 +31,10 @@ import { nodeIdentityOf } from "../../node/pki.ts";
 import type { LocalNode } from "../../node/record.ts";
 import { type Actor, recordAudit } from "../../node-db/record-audit.ts";
 import type { PeerClient } from "../../peers/client.ts";
-import { certificateRow } from "../../pki/certificate-table.ts";
+import { certificateRow, shownName } from "../../pki/certificate-table.ts";
 import { createCsr } from "../../pki/csr.ts";
 import { readPrivateKey } from "../../pki/keys.ts";
-import { readSans } from "../../pki/name-encoding.ts";
+import { readSans, type SubjectAltNames } from "../../pki/name-encoding.ts";
 import { checkPair, type SuppliedPki } from "../../pki/supplied.ts";
 import { matchesKey } from "../../pki/verify.ts";
 import { readFacts } from "../../pki/without-outdated.ts";
@@ -86,16 +87,20 @@ export function createRefresh(deps: RefreshDeps) {
     { requestId, signal }: RefreshOptions,
   ): Promise<SuppliedPki> {
     const lifetimeMs = requestedLifetime(request["expiration-seconds"], now());
-    const names = request["extra-sans"] ?? [];
-    readSans(names, "extra-sans");
+    const names = flat(readSans(request["extra-sans"] ?? [], "extra-sans"));
     const secrets = await readClusterSecrets(host.paths, await deps.seal());
     const external = rows.filter(({ issuer }) => !secrets[`${issuer}-key`]);
     if (external.length > 0) throw withoutAuthority(external);
-    const removed = request["removed-sans"] ?? [];
-    if (removed.length > 0) refuseUnknownNames(await withLatestNames(node, deps, signal), removed);
+    const removed = flat(readSans(request["removed-sans"] ?? [], "removed-sans"));
+    if (removed.length > 0) await refuseUnknownNames(await withLatestNames(node, deps, signal), removed);
     if (names.length + removed.length > 0) await changeNames({ names, removed }, requestId, signal);
     const latest = await withLatestNames(node, deps, signal);
-    const { files, pki } = await renewOwn(latest, secrets, new Date(now()), { rows, lifetimeMs, newKeys: true });
+    const { files, pki } = await renewOwn(latest, secrets, new Date(now()), {
+      rows,
+      lifetimeMs,
+      newKeys: true,
+      keepsNames: true,
+    });
     await write(files, pki);
     return pki;
   }
@@ -108,7 +113,7 @@ export function createRefresh(deps: RefreshDeps) {
   ): Promise<void> {
     const ledger = createLedger(await deps.connections().datastore());
     const change = (known: readonly string[] = [], more: readonly string[], fewer: readonly string[]) =>
-      [...new Set([...known, ...more])].filter((name) => !fewer.includes(name));
+      [...new Set([...flat(readSans(known, "extra-sans")), ...more])].filter((name) => !fewer.includes(name));
     await ledger.changeConfig(
       {
         id: `${requestId}/extra-sans`,
@@ -171,7 +176,7 @@ export function createRefresh(deps: RefreshDeps) {
           : refreshControlPlane(node, rows, request, options),
       );
       const details = {
-        certificates: rows.map(({ publicName }) => publicName).join(", "),
+        certificates: rows.map(shownName).join(", "),
         ...(request["extra-sans"]?.length ? { "extra-sans": request["extra-sans"].join(", ") } : {}),
         ...(request["removed-sans"]?.length ? { "removed-sans": request["removed-sans"].join(", ") } : {}),
       };
@@ -193,7 +198,8 @@ export function createRefresh(deps: RefreshDeps) {
       }
       const of = nodeIdentityOf(node);
       const key = readPrivateKey(pair.key, certificateFile(node, row, "key"));
-      return { request: createCsr(row.subject(of), row.names(of, node.spec.role), key) };
+      const names = readSans([row.names(of, node.spec.role), await keptNames(node, row)].flatMap(flat), certificate);
+      return { request: createCsr(row.subject(of), names, key) };
     },
 
     /** Uses certificates that somebody else issued. The others stay. */
@@ -249,28 +255,34 @@ async function withPresentKey(node: LocalNode, row: IssuedRow, supplied: Supplie
 }
 
 function withoutAuthority(rows: readonly IssuedRow[]): AppError {
-  const names = rows.map(({ publicName }) => publicName).join(", ");
+  const names = rows.map(shownName).join(", ");
   return new AppError("conflict", `cannot refresh ${names}: the cluster does not have the key of the CA`, {
     remedy: "Supply new certificates with 'k8s refresh-certs --external-certificates FILE'.",
   });
 }
 
-/** All certificates with a public name, or the requested ones. */
+/** The requested certificates, or all that the contract knows. */
 function requestedRows(node: LocalNode, names: readonly string[]): readonly IssuedRow[] {
-  const known = issuedRows(node).filter(({ publicName }) => publicName !== undefined);
-  const unknown = names.filter((name) => known.every(({ publicName }) => publicName !== name));
+  const known = issuedRows(node);
+  const unknown = names.filter((name) => !known.map(shownName).includes(name));
   if (unknown.length > 0) {
     const { role } = node.spec;
     const what = `invalid certificates for ${role} node: ${unknown.join(", ")}`;
     throw new AppError("invalid", `failed to validate requested certificates: ${what}`, {
-      remedy: `This node has ${known.map(({ publicName }) => publicName).join(", ")}.`,
+      remedy: `This node has ${known.map(shownName).join(", ")}.`,
     });
   }
-  return names.length === 0 ? known : known.filter(({ publicName = "" }) => names.includes(publicName));
+  return known.filter((row) => (names.length === 0 ? row.publicName !== undefined : names.includes(shownName(row))));
 }
 
-function refuseUnknownNames(node: LocalNode, names: readonly string[]): void {
-  const known = nodeIdentityOf(node).extraSans;
+const flat = ({ dns, ip }: SubjectAltNames): readonly string[] => [...dns, ...ip];
+
+async function refuseUnknownNames(node: LocalNode, names: readonly string[]): Promise<void> {
+  const row = certificateRow("apiserver");
+  const identity = nodeIdentityOf(node);
+  const needed = flat(row.names({ ...identity, extraSans: [] }, node.spec.role));
+  const supplied = flat(await keptNames(node, row)).filter((name) => !needed.includes(name));
+  const known = flat(readSans([...identity.extraSans, ...supplied], "extra-sans"));
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length === 0) return;
   throw new AppError("invalid", `cannot remove ${unknown.join(", ")}: nobody added this name`, {

@@ -4,10 +4,10 @@ import { type MetricSample, prometheusText } from "@k8sd/lib/prometheus.ts";
 import { readTextIfThere } from "@k8sd/lib/read-file.ts";
 import { pkiFiles } from "../../components/certificates.ts";
 import type { NodeContext } from "../../node/context.ts";
-import { issuedRows, readPair } from "../../node/own-certificates.ts";
+import { certificateFile, type IssuedRow, issuedRows, readPair } from "../../node/own-certificates.ts";
 import type { LocalNode } from "../../node/record.ts";
 import { authorityTable } from "../../pki/authority-table.ts";
-import { certificateTable } from "../../pki/certificate-table.ts";
+import { certificateTable, shownName } from "../../pki/certificate-table.ts";
 import type { SuppliedPki } from "../../pki/supplied.ts";
 import { type CertificateFacts, readFacts } from "../../pki/without-outdated.ts";
 import { readClusterSecrets } from "../../secrets/cluster-secrets.ts";
@@ -24,7 +24,11 @@ export async function certificatesStatus(
   const secrets = isWorker
     ? {}
     : await reading("certificates authorities", async () => readClusterSecrets(deps.host.paths, await deps.seal()));
-  const certificates = await reading("node certificates", () => readLeaves(node, secrets));
+  const leaves = (isPublic: boolean) => {
+    const rows = issuedRows(node).filter(({ publicName }) => (publicName !== undefined) === isPublic);
+    return reading("node certificates", () => readLeaves(node, rows, secrets));
+  };
+  const certificates = await leaves(true);
   if (isWorker) return { certificates: [...certificates], "certificate-authorities": [] };
   const authorities = await reading("certificates authorities", async () =>
     publicAuthorities.flatMap(({ name }) => {
@@ -36,15 +40,23 @@ export async function certificatesStatus(
     }),
   );
   const external = await reading("datastore certificates", () => readDatastoreClient(node));
-  return { certificates: [...certificates, ...external], "certificate-authorities": authorities };
+  return {
+    certificates: [...certificates, ...external],
+    "certificate-authorities": authorities,
+    "datastore-certificates": [...(await leaves(false))],
+  };
 }
 
-async function readLeaves(node: LocalNode, secrets: SuppliedPki): Promise<readonly CertificateStatus[]> {
-  const found = issuedRows(node).map(async (row): Promise<readonly CertificateStatus[]> => {
-    const pair = row.publicName === undefined ? undefined : await readPair(node, row);
+async function readLeaves(
+  node: LocalNode,
+  rows: readonly IssuedRow[],
+  secrets: SuppliedPki,
+): Promise<readonly CertificateStatus[]> {
+  const found = rows.map(async (row): Promise<readonly CertificateStatus[]> => {
+    const pair = await readPair(node, row);
     if (pair === undefined) return [];
-    const facts = readFacts(pair.certificate, row.name);
-    return [statusOf(row.publicName ?? row.name, facts, !secrets[`${row.issuer}-key`])];
+    const facts = readFacts(pair.certificate, certificateFile(node, row, "crt"));
+    return [statusOf(shownName(row), facts, !secrets[`${row.issuer}-key`])];
   });
   return (await Promise.all(found)).flat();
 }
@@ -70,9 +82,11 @@ function statusOf(name: string, facts: CertificateFacts, external: boolean): Cer
 export async function certificateMetrics(node: LocalNode): Promise<string> {
   const own = certificateTable.filter(({ issuer, roles }) => issuer === "self" && roles.includes(node.spec.role));
   const samples = [...issuedRows(node), ...own].map(async (row): Promise<MetricSample> => {
-    const pair = await readPair(node, row);
-    const labels = { certificate: row.publicName ?? row.name };
-    return { labels, value: pair && readFacts(pair.certificate, row.name).notAfter.getTime() / 1000 };
+    const end = readPair(node, row).then(
+      (pair) => pair && readFacts(pair.certificate, row.name).notAfter.getTime() / 1000,
+    );
+    // The status names an unreadable file, and the other metrics stay.
+    return { labels: { certificate: shownName(row) }, value: await end.catch(() => undefined) };
   });
   return prometheusText([
     {

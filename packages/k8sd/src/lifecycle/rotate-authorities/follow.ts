@@ -6,10 +6,10 @@ import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeContext } from "../../node/context.ts";
 import { nodeIdOf } from "../../node/key.ts";
 import type { Notice } from "../../node/notices.ts";
-import { filesOfPair, type IssuedRow, readPair, renewOwn, writingCertificates } from "../../node/own-certificates.ts";
+import { filesOfPair, type IssuedRow, renewOwn, writingCertificates } from "../../node/own-certificates.ts";
 import { nodeIdentityOf, separateSigner } from "../../node/pki.ts";
 import type { LocalNode } from "../../node/record.ts";
-import { rowsToReplace, runsWithFiles, unlessInvalid, writeRotated, writeSigners } from "../../node/rotated-files.ts";
+import { rowsToReplace, runsWithFiles, writeRotated, writeSigners } from "../../node/rotated-files.ts";
 import { findServiceChanges } from "../../node/service-changes.ts";
 import { changeNode } from "../../node/spec.ts";
 import type { PeerClient } from "../../peers/client.ts";
@@ -20,7 +20,6 @@ import { noNames } from "../../pki/name-encoding.ts";
 import type { SuppliedPki } from "../../pki/supplied.ts";
 import { isIssuedBy } from "../../pki/verify.ts";
 import { withChain } from "../../pki/with-chain.ts";
-import { readFacts } from "../../pki/without-outdated.ts";
 import { readCertificates } from "../../pki/x509.ts";
 import {
   changeClusterSecrets,
@@ -110,16 +109,10 @@ export function createRotationFollower(deps: FollowDeps) {
     return apply(
       secrets,
       async (node, rows) => {
-        const names = new Map<IssuedRow, { readonly dns: readonly string[]; readonly ip: readonly string[] }>();
-        for (const row of rows) {
-          const pair = await readPair(node, row);
-          const facts = pair && unlessInvalid(() => readFacts(pair.certificate, row.name));
-          if (facts !== undefined) names.set(row, facts);
-        }
         const { files, pki } = await renewOwn(node, { ...known, ...secrets }, new Date(deps.now()), {
           // kubelet gives Pods new tokens after a restart.
           ...{ rows, newKeys: true, restart: true },
-          more: (row) => names.get(row) ?? noNames,
+          keepsNames: true,
         });
         for (const file of files) await writeFileAtomic(file);
         await shareCertificates(host.paths, seal, pki);

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { AuthorityRotation, SealKeyState } from "@k8sd/api-types";
+import type { AuthorityRotation, RotateAuthoritiesRequest, SealKeyState } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { createLedger } from "../../ledger/ledger.ts";
 import type { MemberRecord } from "../../ledger/records.ts";
@@ -88,6 +88,14 @@ export function createAuthorityRotation(deps: RotationDeps) {
     await store.swap([{ key: rotationKey, seen }], writes, signal);
   }
 
+  /** Changes the record of the present phase, unless another control plane was first. */
+  const amend = (
+    store: LedgerStore,
+    seen: Stored<RotationRecord>,
+    more: Partial<RotationRecord>,
+    signal: AbortSignal,
+  ) => store.swap([{ key: rotationKey, seen }], [{ key: rotationKey, value: { ...seen.value, ...more } }], signal);
+
   /** What a node has reported in its present membership. */
   async function progressOf(store: LedgerStore, nodeId: string, signal: AbortSignal) {
     const key = `${progressPrefix}${nodeId}`;
@@ -139,13 +147,9 @@ export function createAuthorityRotation(deps: RotationDeps) {
   /** Begins the next phase when all nodes have completed this one. */
   async function advance({ record, secrets }: CurrentRotation, signal: AbortSignal): Promise<void> {
     const store = await open();
-    const { phase, id, completedAt } = record.value;
-    const change = (more: Partial<RotationRecord>) =>
-      store.swap(
-        [{ key: rotationKey, seen: record }],
-        [{ key: rotationKey, value: { ...record.value, ...more } }],
-        signal,
-      );
+    const { phase, id, completedAt, isPaused } = record.value;
+    if (isPaused) return;
+    const change = (more: Partial<RotationRecord>) => amend(store, record, more, signal);
     if (completedAt !== undefined) {
       if (phase === "revert" && now() - completedAt > tokensAtLatestMs)
         await keepOnly(store, record, secrets.old, signal);
@@ -190,6 +194,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
   async function begin(store: LedgerStore, signal: AbortSignal): Promise<void> {
     const current = await read(store, signal);
     const { phase, completedAt } = current?.record.value ?? { phase: "done", completedAt: 0 };
+    if (current?.record.value.isPaused) return void (await amend(store, current.record, { isPaused: false }, signal));
     if (phase === "revert") return enter(store, current?.record, "trust", signal);
     if (phase !== "done") return;
     if (completedAt === undefined) {
@@ -203,6 +208,20 @@ export function createAuthorityRotation(deps: RotationDeps) {
     await refuseWhileSettingsDiffer(signal);
     const { id } = (await deps.sealKey.state(signal)) ?? (await deps.sealKey.rotate(systemActor, signal));
     await enter(store, current?.record, "seal", signal, { sealKey: id });
+  }
+
+  async function pause(store: LedgerStore, signal: AbortSignal): Promise<void> {
+    // Another control plane may begin the next phase meanwhile.
+    for (;;) {
+      const record = (await read(store, signal))?.record;
+      if (record === undefined || !["seal", "trust", "sign"].includes(record.value.phase)) {
+        throw new AppError("conflict", "cannot pause the replacement of the CAs: no further step begins by itself", {
+          remedy: "See how far it is with 'k8s certs rotation'.",
+        });
+      }
+      if (record.value.isPaused) return;
+      await amend(store, record, { isPaused: true }, signal);
+    }
   }
 
   async function finish(store: LedgerStore, force: boolean, signal: AbortSignal): Promise<void> {
@@ -261,7 +280,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
     const external = (["ca", "client-ca", "front-proxy-ca", "etcd-ca"] as const).filter(
       (name) => own[`${name}-crt`] && !replaceable.includes(name),
     );
-    const base = { external: [...external] };
+    const base = { external: [...external], ...(current?.record.value.isPaused ? { paused: true as const } : {}) };
     if (current === undefined) return { ...base, phase: "none", "waiting-for": [] };
     const { phase, id, completedAt } = current.record.value;
     if (phase === "done" && completedAt !== undefined) return { ...base, phase: "none", "waiting-for": [] };
@@ -292,12 +311,13 @@ export function createAuthorityRotation(deps: RotationDeps) {
     },
 
     async change(
-      action: "begin" | "finish" | "revert",
+      action: RotateAuthoritiesRequest["action"],
       force: boolean,
       signal: AbortSignal,
     ): Promise<AuthorityRotation> {
       const store = await open();
       if (action === "begin") await begin(store, signal);
+      else if (action === "pause") await pause(store, signal);
       else if (action === "finish") await finish(store, force, signal);
       else await revert(store, signal);
       return state(signal);

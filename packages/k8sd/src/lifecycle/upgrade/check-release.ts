@@ -1,7 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
-import { isKind } from "@k8sd/lib/app-error.ts";
 import { parseVersion } from "@k8sd/lib/version.ts";
 import type { Host } from "../../host/host.ts";
 import { readProgramVersion } from "../../host/program-versions.ts";
@@ -9,6 +8,8 @@ import type { InstalledRelease } from "../../host/releases.ts";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import { issuedRows, readPair } from "../../node/own-certificates.ts";
 import type { LocalNode } from "../../node/record.ts";
+import { shownName } from "../../pki/certificate-table.ts";
+import { ignoreInvalid } from "../../pki/unless-invalid.ts";
 import { lifetimeOf, readFacts } from "../../pki/without-outdated.ts";
 import { findStepObstacle, type Obstacle } from "./compare-versions.ts";
 import { findRemovedApis } from "./find-removed-apis.ts";
@@ -60,15 +61,12 @@ export function createReleaseCheck(deps: ReleaseCheckDeps) {
   /** k8sd renews certificates long before, so these wait for a person. */
   async function checkCertificates(node: LocalNode): Promise<readonly Obstacle[]> {
     const found = issuedRows(node).map(async (row): Promise<readonly Obstacle[]> => {
-      const pair = await readPair(node, row).catch((error: unknown): undefined => {
-        // People put other users into kubeconfigs, which k8sd does not renew.
-        if (!isKind(error, "invalid")) throw error;
-      });
+      const pair = await readPair(node, row).catch(ignoreInvalid);
       if (pair === undefined) return [];
       const facts = readFacts(pair.certificate, row.name);
       const end = facts.notAfter.getTime();
       if (end - now() >= Math.min(dayMs, lifetimeOf(facts) / 10)) return [];
-      const reason = `the certificate ${row.publicName ?? row.name} ends at ${facts.notAfter.toISOString()}`;
+      const reason = `the certificate ${shownName(row)} ends at ${facts.notAfter.toISOString()}`;
       return [{ reason, remedy: "See 'k8s status' there, and renew it first." }];
     });
     return (await Promise.all(found)).flat();

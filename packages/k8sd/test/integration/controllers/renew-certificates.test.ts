@@ -1,4 +1,4 @@
-import { readFile, rm, stat } from "node:fs/promises";
+import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
@@ -218,6 +218,23 @@ describe("a control plane", () => {
     expect(await pairOf("apiserver")).toMatchObject({ dns: before.dns, ip: before.ip });
     expect((await pairOf("etcd-server")).key).toContain("PRIVATE KEY");
     expect(notices.all()).toEqual([]);
+  });
+
+  test("writes deleted kubeconfigs and emptied certificates again", async () => {
+    const { admin, kubelet } = host.paths.kubeconfig;
+    const before = await readFile(kubelet, "utf8");
+    await Promise.all([rm(admin), rm(kubelet), rm(join(host.paths.pki, "kube-proxy-client.pem"))]);
+    await writeFile(certificateFile(node, certificateRow("kubelet"), "crt"), "");
+    const controller = create();
+    await controller.reconcile(signal);
+    expect(notices.all()[0]?.message).toContain("admin.conf: it or its key is missing");
+    now += 10_000;
+    await controller.reconcile(signal);
+    expect(notices.all()).toEqual([]);
+    expect(await readFile(kubelet, "utf8")).toBe(before);
+    for (const name of ["admin-client", "kubelet-client", "kube-proxy-client", "kubelet"] as const) {
+      expect((await pairOf(name)).key, name).toContain("PRIVATE KEY");
+    }
   });
 
   test("a worker whose clock is wrong renews once, and tells it", async () => {

@@ -1,6 +1,6 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import {
   parseKubeconfig,
   referTo,
@@ -94,4 +94,16 @@ test.each([
 test("renderCredentials separates a certificate without a line break at its end from the key", () => {
   expect(renderCredentials({ certificate: "CERT", key: "KEY\n" })).toBe("CERT\nKEY\n");
   expect(renderCredentials({ certificate: "CERT\n", key: "KEY\n" })).toBe("CERT\nKEY\n");
+});
+
+test("k8sd's own entries count after a person made another user the current context", () => {
+  const document = parse(renderKubeconfig(content));
+  const guest = { name: "guest", user: { "client-certificate-data": btoa("GUEST\n"), "client-key-data": btoa("G\n") } };
+  document.users.unshift(guest);
+  document.contexts.unshift({ name: "guest", context: { cluster: "k8s", user: "guest" } });
+  const text = stringify({ ...document, "current-context": "guest" });
+  expect(parseKubeconfig(text)).toEqual(content);
+  const renewed = replaceCertificates(text, { certificate: "NEW\n" });
+  expect(parseKubeconfig(renewed).certificate).toBe("NEW\n");
+  expect(parse(renewed)).toMatchObject({ "current-context": "guest", users: [guest, { name: "k8s-user" }] });
 });

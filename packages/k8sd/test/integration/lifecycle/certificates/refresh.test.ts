@@ -118,7 +118,7 @@ describe("refresh-certs", () => {
   });
 
   test("adds names to the API servers, and none to a worker", async () => {
-    const order = { "expiration-seconds": year, certificates: ["kubelet"], "extra-sans": ["api.example.org"] };
+    const order = { "expiration-seconds": year, certificates: ["kubelet"], "extra-sans": ["API.example.org"] };
     expect((await refresh(founder, order)).json.error).toBe("");
     const names = async () =>
       readFacts(await readFile(join(founder.paths.pki, "apiserver.crt"), "utf8"), "apiserver").dns;
@@ -136,6 +136,18 @@ describe("refresh-certs", () => {
       400,
       expect.stringContaining("cannot add names to the certificate of a worker: kubernetes"),
     ]);
+  });
+
+  test("issues the datastore's certificates on request", async () => {
+    const peer = async () =>
+      (await statusOf(founder))["datastore-certificates"]?.find(({ name }) => name === "etcd-peer");
+    const before = await peer();
+    expect((await refresh(founder, { "expiration-seconds": 3 * year })).json.error).toBe("");
+    expect(await peer()).toEqual(before);
+    expect((await refresh(founder, { "expiration-seconds": 3 * year, certificates: ["etcd-peer"] })).json.error).toBe(
+      "",
+    );
+    expect(Date.parse((await peer())?.expires ?? "") - Date.now()).toBeGreaterThan(2 * year * 1000);
   });
 
   test("accepts the own names of a worker", async () => {
@@ -172,6 +184,9 @@ describe("refresh-certs", () => {
     const [, seed] = /"seconds":(\d+)/.exec((await ask("refresh-certs/plan", "{}")).text) ?? [];
     await ask("refresh-certs/run", `{"seed":${seed},"expiration-seconds":${year}}`);
     expect(await expiry()).toBeGreaterThan(Date.now() + (year - 86_400) * 1000);
+    await founder.call("POST", "/1.0/x/capi/set-auth-token", { token: "of-the-cluster" });
+    const approval = { headers: { "capi-auth-token": "of-the-cluster" }, body: `{"seed":${seed}}` };
+    expect((await call(founder.address, "POST", "/1.0/x/capi/refresh-certs/approve", approval)).json.error).toBe("");
   });
 
   test("requests a certificate for the present key, and takes it without the key", async () => {
@@ -195,6 +210,34 @@ describe("refresh-certs", () => {
     });
     expect(changed).toEqual(["kubelet"]);
     expect(await readFile(join(paths.pki, "kubelet.key"), "utf8")).toBe(key);
+  });
+
+  test("keeps the names that only a supplied certificate has, until they are removed", async () => {
+    const path = (name: string) => join(founder.paths.pki, name);
+    const request = async () => {
+      const { json } = await founder.call("POST", "/1.0/k8sd/certificates/request", { certificate: "apiserver" });
+      return parseCsr((json.metadata as { request: string }).request);
+    };
+    const { names, publicKey, commonName } = await request();
+    const certificate = issueCertificate(
+      {
+        ...{ subject: { commonName }, names: { ...names, dns: [...names.dns, "old.example.org"] }, publicKey },
+        ...{ usages: ["server"], lifetimeMs: 86_400_000, now: new Date() },
+      },
+      {
+        certificate: readCertificates(await readFile(path("ca.crt"), "utf8"), "ca")[0],
+        privateKey: readPrivateKey(await readFile(path("ca.key"), "utf8"), "ca"),
+      },
+    );
+    await founder.call("POST", "/1.0/k8sd/refresh-certs/update", { "apiserver-crt": certificate });
+    const namesAfter = async (more: object) => {
+      const order = { "expiration-seconds": year, certificates: ["apiserver"], ...more };
+      expect((await refresh(founder, order)).json.error).toBe("");
+      return readFacts(await readFile(path("apiserver.crt"), "utf8"), "apiserver").dns;
+    };
+    expect(await namesAfter({})).toContain("old.example.org");
+    expect((await request()).names.dns).toContain("old.example.org");
+    expect(await namesAfter({ "removed-sans": ["Old.example.org"] })).not.toContain("old.example.org");
   });
 
   test("takes supplied certificates only when all of them fit", async () => {

@@ -325,6 +325,20 @@ test("all nodes use new CAs and keys, everything works meanwhile, and copies of 
   await everythingWorks();
 });
 
+test("begins no further phase during a pause", async () => {
+  const running = nodes.map((node) => started(node));
+  const [{ rotation, look }] = running as [Running];
+  await expect(rotation.change("pause", false, signal())).rejects.toThrow("no further step begins by itself");
+  await rotation.change("begin", false, signal());
+  while ((await rotation.state(signal())).phase === "seal") await look();
+  await rotation.change("pause", false, signal());
+  await expect(settle(running)).rejects.toThrow("the nodes do not come to an end");
+  expect(await rotation.state(signal())).toMatchObject({ phase: "trust", paused: true, "waiting-for": [] });
+  await everythingWorks();
+  expect(await rotation.change("begin", false, signal())).not.toHaveProperty("paused");
+  expect((await settle(running))?.phase).toBe("issue");
+});
+
 test("continues after k8sd was killed after any change of any node", async () => {
   const stolen = await copyOf(nodes[0]);
   let kills = 0;
