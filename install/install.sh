@@ -174,8 +174,15 @@ is_complete() {
   (cd "$1" && sha256sum --quiet --check SHA256SUMS >&2)
 }
 
+is_copied() {
+  [ ! "$here" -ef "$programs/$revision" ] || return 0
+  is_complete "$programs/$revision" 2>/dev/null || return 1
+  # Links have no checksums.
+  (cd "$here" && find . -type l) | while IFS= read -r link; do [ -L "$programs/$revision/$link" ] || exit 1; done
+}
+
 copy_programs() {
-  if [ "$here" -ef "$programs/$revision" ] || is_complete "$programs/$revision" 2>/dev/null; then return 0; fi
+  ! is_copied || return 0
   echo "Copying the programs to $programs/$revision"
   is_complete "$here" || fail "files in $here are damaged or missing. Unpack the archive again."
   rm -rf "$programs"/.new-*

@@ -50,6 +50,9 @@ describe("install.sh", () => {
     await writeFile(join(root, "snap/k8s/one/bin/runc"), "");
     expect(await run(installer)).toMatchObject({ exitCode: 0, stderr: "" });
     expect(await readFile(join(root, "snap/k8s/current/bin/runc"), "utf8")).toContain("echo 1.0");
+    await rm(join(root, "snap/k8s/one/bin/node"));
+    await run(installer);
+    expect(await readlink(join(root, "snap/k8s/current/bin/node"))).toBe(process.execPath);
     expect((await readdir(join(root, "snap/k8s"))).toSorted()).toEqual(["current", "directories", "one"]);
   });
 
