@@ -60,18 +60,28 @@ export function authorityFile({ spec }: Pick<LocalNode, "spec">, name: Authority
   return join(spec.paths.pki, `${file}.crt`);
 }
 
+/** A certificate with its key. `elsewhere` is the file that somebody has put into a kubeconfig in place of k8sd's. */
+type UsedPair = PemPair & { readonly elsewhere?: string };
+
 /** Returns undefined when a file of the certificate is missing, or empty as after a full disk. */
-export async function readPair(node: Pick<LocalNode, "spec">, row: CertificateRow): Promise<PemPair | undefined> {
+export async function readUsedPair(node: Pick<LocalNode, "spec">, row: CertificateRow): Promise<UsedPair | undefined> {
   const path = certificateFile(node, row, "crt");
   if (row.stored.in === "kubeconfig") {
     const known = await readKubeconfig(path);
     const at = (file = "") => resolve(node.spec.paths.kubernetes, file);
     if (known?.credentials === undefined || at(known.credentials) === at(row.stored.credentials)) return known;
-    throw new AppError("invalid", `somebody put the credentials into ${known.credentials}, which k8sd does not renew`);
+    return { ...known, elsewhere: known.credentials };
   }
   const certificate = await readTextIfThere(path);
   const key = await readTextIfThere(certificateFile(node, row, "key"));
   return certificate && key ? { certificate, key } : undefined;
+}
+
+/** As `readUsedPair`, for those that k8sd may replace. */
+export async function readPair(node: Pick<LocalNode, "spec">, row: CertificateRow): Promise<PemPair | undefined> {
+  const pair = await readUsedPair(node, row);
+  if (pair?.elsewhere === undefined) return pair;
+  throw new AppError("invalid", `somebody put the credentials into ${pair.elsewhere}, which k8sd does not renew`);
 }
 
 /** The names that a certificate keeps when it is replaced, also those that only a supplied one has. */

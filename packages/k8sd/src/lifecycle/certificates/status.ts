@@ -4,7 +4,7 @@ import { type MetricSample, prometheusText } from "@k8sd/lib/prometheus.ts";
 import { readTextIfThere } from "@k8sd/lib/read-file.ts";
 import { pkiFiles } from "../../components/certificates.ts";
 import type { NodeContext } from "../../node/context.ts";
-import { certificateFile, type IssuedRow, issuedRows, readPair } from "../../node/own-certificates.ts";
+import { certificateFile, type IssuedRow, issuedRows, readUsedPair } from "../../node/own-certificates.ts";
 import type { LocalNode } from "../../node/record.ts";
 import { authorityTable } from "../../pki/authority-table.ts";
 import { certificateTable, shownName } from "../../pki/certificate-table.ts";
@@ -53,10 +53,10 @@ async function readLeaves(
   secrets: SuppliedPki,
 ): Promise<readonly CertificateStatus[]> {
   const found = rows.map(async (row): Promise<readonly CertificateStatus[]> => {
-    const pair = await readPair(node, row);
+    const pair = await readUsedPair(node, row);
     if (pair === undefined) return [];
     const facts = readFacts(pair.certificate, certificateFile(node, row, "crt"));
-    return [statusOf(shownName(row), facts, !secrets[`${row.issuer}-key`])];
+    return [statusOf(shownName(row), facts, !secrets[`${row.issuer}-key`] || pair.elsewhere !== undefined)];
   });
   return (await Promise.all(found)).flat();
 }
@@ -82,7 +82,7 @@ function statusOf(name: string, facts: CertificateFacts, external: boolean): Cer
 export async function certificateMetrics(node: LocalNode): Promise<string> {
   const own = certificateTable.filter(({ issuer, roles }) => issuer === "self" && roles.includes(node.spec.role));
   const samples = [...issuedRows(node), ...own].map(async (row): Promise<MetricSample> => {
-    const end = readPair(node, row).then(
+    const end = readUsedPair(node, row).then(
       (pair) => pair && readFacts(pair.certificate, row.name).notAfter.getTime() / 1000,
     );
     // The status names an unreadable file, and the other metrics stay.

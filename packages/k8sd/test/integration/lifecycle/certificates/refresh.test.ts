@@ -63,6 +63,16 @@ describe("certs-status", () => {
     expect(authorities.map(({ name }) => name)).toEqual(["kubernetes-ca", "kubernetes-ca-client", "front-proxy-ca"]);
   });
 
+  test("lists credentials that somebody has put into a kubeconfig as managed elsewhere", async () => {
+    const { kubeletConf, kubeletClient } = filesOf(founder);
+    const text = await readFile(kubeletConf, "utf8");
+    await writeFile(`${kubeletClient}.own`, await readFile(kubeletClient));
+    await writeFile(kubeletConf, text.replaceAll("pki/kubelet-client.pem", `${kubeletClient}.own`));
+    const { certificates } = await statusOf(founder);
+    await writeFile(kubeletConf, text);
+    expect(certificates.filter((each) => each["externally-managed"])).toMatchObject([{ name: "kubelet.conf" }]);
+  });
+
   test("lists a worker's certificates as managed elsewhere", async () => {
     const { certificates, "certificate-authorities": authorities } = await statusOf(worker);
     expect(certificates.map(({ name, ...rest }) => [name, rest["externally-managed"]])).toEqual([
