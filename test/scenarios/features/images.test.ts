@@ -9,7 +9,7 @@ import { webImage } from "../../kubernetes/images/names.ts";
 import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../join/nodes.ts";
-import { apply, featureMessages } from "./visitor.ts";
+import { apply, featureMessages, webServer } from "./visitor.ts";
 import { ledgerSet } from "./workloads.ts";
 
 const reason = hostsUnavailable();
@@ -92,7 +92,7 @@ describe.skipIf(reason !== undefined)("images from an archive", () => {
     }
     expect((await founder.run("k8s", "list-images")).stdout).toContain(`${featureImages.coredns}@${digest}\n`);
     await founder.run("k8s", "enable", "dns", "local-storage");
-    await apply(founder, [ledgerSet()]);
+    await apply(founder, [...webServer, ledgerSet()]);
     const names = async () => (await k8s(founder, ["kubectl", "exec", "ledger-0", "--", "cat", "/data/names"])).stdout;
     await expect.poll(names, { timeout: 240_000, interval: 2_000 }).toBe("ledger-0\n");
     await expect.poll(() => featureMessages(founder, "dns"), { interval: 2_000 }).toEqual(["enabled at 10.152.183.10"]);

@@ -95,6 +95,10 @@ function assemble(
     files.push({ path: join(options.paths[root], name), content, mode: 0o600 });
   };
 
+  // kube-controller-manager refuses a file with several certificates. Then it gets files of its own for both CAs (`Signing`).
+  const hasChain = authorities.some(
+    ({ row, pem, signer }) => row.kubernetesSigner && signer !== undefined && pemDecode("CERTIFICATE", pem).length > 1,
+  );
   for (const { row, pem, signer } of authorities) {
     add("pki", `${row.file}.crt`, pem);
     cluster[`${row.name}-crt`] = pem;
@@ -102,9 +106,8 @@ function assemble(
     cluster[`${row.name}-key`] = signer.keyPem;
     if (!row.kubernetesSigner || !options.signingKeysOnDisk) continue;
     add("pki", `${row.file}.key`, signer.keyPem);
-    const [first, ...others] = pemDecode("CERTIFICATE", pem);
-    // kube-controller-manager signs with one certificate and refuses a file with several.
-    if (first !== undefined && others.length > 0) add("pki", `${row.file}-signer.crt`, pemEncode("CERTIFICATE", first));
+    const [first] = pemDecode("CERTIFICATE", pem);
+    if (first !== undefined && hasChain) add("pki", `${row.file}-signer.crt`, pemEncode("CERTIFICATE", first));
   }
   const certificateAuthority = cluster["ca-crt"] ?? "";
   for (const { row, pair } of complete) {

@@ -207,6 +207,13 @@ describe("supplied certificates", () => {
     const [first, ...others] = readCertificates(shown, "apiserver");
     expect(others.map(({ subject }) => subject)).toEqual(["CN=middle"]);
     expect(chainsTo(first, others, [issuer.certificate], now)).toBe(true);
+    const signers = completePki(two, aNode(), { ...options(), signingKeysOnDisk: true }).files.filter(({ path }) =>
+      path.endsWith("-signer.crt"),
+    );
+    expect(signers.map(({ content }) => new X509Certificate(content).subject)).toEqual([
+      "CN=middle",
+      "CN=kubernetes-ca-client",
+    ]);
   });
 });
 
