@@ -15,6 +15,9 @@ sed -i 's|/snap/k8s/current|/media|' /etc/fstab
 systemctl daemon-reload
 systemctl start media.mount`;
 
+/** Each system call and each look at the clock is slow in this kernel, and Go programs need twice the time with several threads. */
+const goSettings = "GOMAXPROCS=1 GODEBUG=asyncpreemptoff=1";
+
 /** Prepares the kernel, Debian and the staged tree. */
 export async function prepareMachines(staged: Staged, network: Network, signal: AbortSignal) {
   const report = (line: string): void => console.error(line);
@@ -29,6 +32,8 @@ export async function prepareMachines(staged: Staged, network: Network, signal: 
   async function boot(name: string, prepare: (machine: Machine) => Promise<unknown>): Promise<Machine> {
     const machine = await createMachine({ name, network, kernel: kernel.program, root, tree, usr });
     try {
+      await machine.writeFile("/etc/systemd/system.conf.d/go.conf", `[Manager]\nDefaultEnvironment=${goSettings}\n`);
+      await machine.run("systemctl", "set-environment", ...goSettings.split(" "));
       await prepare(machine);
       return machine;
     } catch (error) {
