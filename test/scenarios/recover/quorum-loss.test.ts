@@ -77,6 +77,7 @@ describe.skipIf(reason !== undefined)("a cluster that loses two of three control
     await becomesReady(n1);
     expect(await read(n1, "before")).toBe("kept");
     expect(await etcdMembers(n1)).toEqual({ [n1.name]: "voter" });
+    expect((await k8s(n1, ["status"])).stdout).toMatch(/\(spare\).*\nhigh availability: +no\n/);
     expect(await backups(n1)).toEqual([`before-epoch-2-of-${n1.name}`]);
     await put(n1, "after", "written");
     expect((await k8s(n1, ["get-join-token", "n9"])).exitCode).toBe(0);

@@ -71,13 +71,18 @@ export async function pause(milliseconds: number, signal: AbortSignal): Promise<
 
 /** Later than the daemon's own deadline, so that the daemon reports the timeout. */
 export function operationDeadline(nanoseconds: number): AbortSignal {
-  return deadline(nanoseconds + 30 * second);
+  const advice =
+    "k8sd undoes the work now, unless it was nearly done; 'k8s operations' tells. On a slow machine, use a longer --timeout";
+  return deadline(nanoseconds + 30 * second, `k8sd did not finish within ${formatDuration(nanoseconds)}. ${advice}`);
 }
 
 /** Aborts after `nanoseconds`, with an error that names this time. */
-export function deadline(nanoseconds: number): AbortSignal {
+export function deadline(
+  nanoseconds: number,
+  message = `k8sd did not finish within ${formatDuration(nanoseconds)}`,
+): AbortSignal {
   const controller = new AbortController();
-  const reason = new Error(`k8sd did not finish within ${formatDuration(nanoseconds)}`);
+  const reason = new Error(message);
   // Node.js limits timers to 2^31 - 1 milliseconds, which is 24 days.
   const milliseconds = Math.min(nanoseconds / 1e6, 2 ** 31 - 1);
   setTimeout(() => controller.abort(reason), milliseconds).unref();

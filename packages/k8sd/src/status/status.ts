@@ -17,6 +17,7 @@ import type { Roster } from "../peers/roster.ts";
 import { observeConditions } from "./conditions.ts";
 import { createFeatureStates, type FeatureStatesDeps, featureStatuses } from "./features.ts";
 import { ownTaints } from "./own-taints.ts";
+import { findWithoutVote, withoutVoteNotice } from "./without-vote.ts";
 
 const servicesMs = 15_000;
 
@@ -48,20 +49,20 @@ export function createStatus(deps: StatusDeps) {
     statuses: (names, signal) => shared(names.join(), signal, (abort) => host.services.statuses(names, abort)),
   };
 
+  const otherControlPlanes = (self: Member) =>
+    roster.members().filter(({ id, role, state }) => id !== self.id && role === "control-plane" && state === "active");
+
   /** The known control planes. */
-  function memberStatuses(self: Member): NodeStatus[] {
+  function memberStatuses(self: Member, withoutVote: readonly { readonly id: string }[]): NodeStatus[] {
     const own = memberStatus(self);
-    const others = roster
-      .members()
-      .filter(({ id, role, state }) => id !== self.id && role === "control-plane" && state === "active")
-      .map(
-        ({ name, k8sdAddress }): NodeStatus => ({
-          name,
-          address: k8sdAddress,
-          "cluster-role": "control-plane",
-          ...voter(engineName(self.node)),
-        }),
-      );
+    const others = otherControlPlanes(self).map(
+      ({ id, name, k8sdAddress }): NodeStatus => ({
+        name,
+        address: k8sdAddress,
+        "cluster-role": "control-plane",
+        ...(withoutVote.some((each) => each.id === id) ? { "datastore-role": "spare" } : voter(engineName(self.node))),
+      }),
+    );
     const all = own["cluster-role"] === "worker" ? others : [own, ...others];
     return all.sort((a, b) => ((a.name ?? "") < (b.name ?? "") ? -1 : 1));
   }
@@ -81,6 +82,12 @@ export function createStatus(deps: StatusDeps) {
       const input = self.node;
       const isWorker = input.spec.role === "worker";
       const known = features.read(input, signal);
+      const hasEtcd = !isWorker && input.spec.datastore.engine === "etcd" && deps.original() === undefined;
+      const votes = findWithoutVote(
+        hasEtcd ? otherControlPlanes(self) : [],
+        async () => connections().datastore(),
+        signal,
+      );
       // Nothing runs on a copy, and its notice says why.
       const observed =
         deps.original() !== undefined
@@ -99,7 +106,9 @@ export function createStatus(deps: StatusDeps) {
               signal,
             );
       const at = new Date(now()).toISOString();
-      const noted = notices.all();
+      const withoutVote = await votes;
+      const away = withoutVoteNotice(withoutVote, deps.contact);
+      const noted = [...notices.all(), ...(away === undefined ? [] : [{ name: "ControlPlanesVote", ...away }])];
       const conditions = [
         ...observed,
         ...noted.map(({ name, reason, message }) => ({ name, reason, message, ok: false, "observed-at": at })),
@@ -109,7 +118,7 @@ export function createStatus(deps: StatusDeps) {
       const heardAt = isWorker ? roster.heardAt() : undefined;
       return {
         ...(ready ? { ready: true as const } : {}),
-        members: memberStatuses(self),
+        members: memberStatuses(self, withoutVote),
         config: toUserFacing(input.config),
         datastore: {
           type: engineName(self.node),

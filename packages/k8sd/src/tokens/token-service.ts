@@ -75,7 +75,10 @@ export function createTokenService(deps: TokenServiceDeps): TokenService {
     const isMember = owner?.state === "active" || owner?.state === "leaving";
     if (!isMember && !(await hasNode(name, signal))) return;
     const message = `a node with this name is already part of the cluster: ${JSON.stringify(name)}`;
-    const remedy = owner && replaceRemedy(name, deps.contact(owner.id), "create the token");
+    const remedy =
+      owner?.state === "joining"
+        ? "Its join has not ended. If it has failed, wait until it is undone, and try again."
+        : owner && replaceRemedy(name, deps.contact(owner.id), "create the token");
     throw new AppError("conflict", message, {
       details: { nameTaken: true },
       ...(remedy === undefined ? {} : { remedy }),
