@@ -3,6 +3,9 @@ import { findLost, startApiClient } from "../scenarios/upgrade/api-client.ts";
 import { createUpgradableCluster } from "../scenarios/upgrade/upgradable-cluster.ts";
 import { type Figure, figure } from "./result.ts";
 
+/** From its documentation, on other machines; see docs/benchmarks.md. */
+const openShiftSeconds = 660;
+
 /** Upgrades three control planes to the next minor version of Kubernetes, while a client writes through any of them. */
 export async function benchUpgrade(): Promise<readonly Figure[]> {
   await using cluster = await createUpgradableCluster([]);
@@ -16,6 +19,7 @@ export async function benchUpgrade(): Promise<readonly Figure[]> {
   const lost = await findLost(founder, observed);
   return [
     figure("time for each node, with its drain and its gate", seconds / controlPlanes.length, "s"),
+    figure("time for all three, beside OpenShift's API servers", seconds, "s", { reference: openShiftSeconds }),
     figure("longest time between two writes", observed.longestGapMs / 1_000, "s"),
     figure("accepted writes", observed.written.length, ""),
     figure("lost writes", lost.length, "", { goal: { is: "at most", value: 0 } }),

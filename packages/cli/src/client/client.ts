@@ -71,8 +71,7 @@ export async function pause(milliseconds: number, signal: AbortSignal): Promise<
 
 /** Later than the daemon's own deadline, so that the daemon reports the timeout. */
 export function operationDeadline(nanoseconds: number): AbortSignal {
-  const advice =
-    "k8sd undoes the work now, unless it was nearly done; 'k8s operations' tells. On a slow machine, use a longer --timeout";
+  const advice = "'k8s operations' shows whether it is undone or goes on. On a slow machine, use a longer --timeout";
   return deadline(nanoseconds + 30 * second, `k8sd did not finish within ${formatDuration(nanoseconds)}. ${advice}`);
 }
 

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -118,6 +118,18 @@ async function aNode(
 }
 
 const aWorker = (network?: ClusterConfig["network"], kubeProxy?: string) => aNode("worker", network, kubeProxy);
+
+test("network plugins that somebody deleted come back", async () => {
+  await using worker = await aWorker();
+  const { bin, cniBin } = worker.host.paths;
+  await writeFile(join(bin, "cni/bridge"), "program");
+  await worker.settle();
+  await rm(cniBin, { recursive: true });
+  // It looks at once after a new configuration, and otherwise within 20 seconds.
+  worker.configure({});
+  await worker.settle();
+  expect(await readFile(join(cniBin, "bridge"), "utf8")).toBe("program");
+});
 
 describe("a configuration change", () => {
   test("restarts only the affected services", async () => {

@@ -1,11 +1,13 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createPaths } from "../../../../src/host/paths.ts";
 import { createRun } from "../../../../src/host/run.ts";
 import { createReleaseCheck } from "../../../../src/lifecycle/upgrade/check-release.ts";
 import { createArgumentCheck } from "../../../../src/lifecycle/upgrade/find-unknown-arguments.ts";
+import { completeNodePki } from "../../../../src/node/pki.ts";
 import { aPreparation } from "../../../support/bootstrap-input.ts";
 
 /** Refuses what the programs of Kubernetes 1.36 refuse, with their words. */
@@ -75,4 +77,17 @@ test("a full disk and an old etcd keep a release from being installed", async ()
     "the datastore has etcd 3.5.19, whose data about its members 3.6.16 may not accept",
     `${paths.snapCommon} has 500 MiB of free disk space, 1024 MiB are needed`,
   ]);
+});
+
+test("a certificate that ends within a day keeps a release from being installed", async () => {
+  const paths = createPaths({ root: base, snap: join(base, "snap"), snapCommon: join(base, "common") });
+  const { input } = aPreparation({ kubernetes: false, paths });
+  for (const file of completeNodePki(input, {}, new Date()).files) await writeFileAtomic(file);
+  const reasonsAfter = async (days: number) => {
+    const deps = { run: createRun({}), now: () => Date.now() + days * 86_400_000, freeBytes: async () => 2 ** 40 };
+    const release = { revision: "next", k8sd: "0.5.0", folder: join(base, "next") };
+    return (await createReleaseCheck(deps)(input, release, AbortSignal.timeout(240_000))).map(({ reason }) => reason);
+  };
+  expect(await reasonsAfter(360)).toEqual([]);
+  expect(await reasonsAfter(364.5)).toContainEqual(expect.stringMatching(/^the certificate apiserver ends at /));
 });

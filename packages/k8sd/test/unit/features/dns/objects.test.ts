@@ -40,3 +40,9 @@ describe("CoreDNS", () => {
     expect(objects(2, 1)).not.toHaveProperty("PodDisruptionBudget");
   });
 });
+
+test("forwards of users come before the one for all names", () => {
+  expect(objects(1).ConfigMap?.data).toMatchObject({
+    Corefile: expect.stringMatching(/import \S+\.override\n *import \/etc\/coredns-node\//),
+  });
+});
