@@ -173,7 +173,7 @@ describe("mesh", () => {
     const records = (value: string) => [{ key: "members/1", value, revision: 5 }];
     // The second control plane recovered its side of a split cluster. That side is then abandoned.
     second.mesh.publish({ epoch: 2, revision: 5, records: records("abandoned") });
-    await vi.waitFor(() => expect(worker.mesh.replica.head.epoch).toBe(2), within);
+    for (const { mesh } of [first, worker]) await vi.waitFor(() => expect(mesh.replica.head.epoch).toBe(2), within);
     expect(first.mesh.publish({ epoch: 1, revision: 8, records: records("goes on") })).toBe(false);
     await second.mesh.stop();
     introduce([first, worker]);
