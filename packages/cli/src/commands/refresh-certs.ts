@@ -13,26 +13,21 @@ interface Options extends CommonOptions {
   readonly externalCertificates: string;
 }
 
-const addToList = (text: string, before: readonly string[]) => [
-  ...before,
-  ...text.split(",").map((each) => each.trim()),
-];
-
 export function refreshCertsCommand(deps: CliDeps): Command {
   const command = subcommand("refresh-certs", "Issue the certificates of this node anew", deps);
   command.addOption(
     new Option("--certificates <names>", "only these certificates, as 'k8s certs-status --all' names them")
-      .argParser(addToList)
+      .argParser((text: string, before: readonly string[]) => [...before, ...text.split(",")])
       .default([], ""),
   );
   command.addOption(
     new Option("--extra-sans <name>", "DNS name or IP address to add to the API servers, can be repeated")
-      .argParser(addToList)
+      .argParser((text: string, before: readonly string[]) => [...before, text])
       .default([], ""),
   );
   command.addOption(
     new Option("--remove-sans <name>", "name that --extra-sans added, to remove from the API servers, can be repeated")
-      .argParser(addToList)
+      .argParser((text: string, before: readonly string[]) => [...before, text])
       .default([], ""),
   );
   command.option("--expires-in <time>", "lifetime of the certificates, for example 1y, 6mo, 30d or 12h", "");
