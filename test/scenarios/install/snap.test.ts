@@ -22,6 +22,8 @@ const packages = "/mnt/packages";
 const configurations = "/var/snap/k8s/common/etc/configurations";
 /** snapd's own records, and the directories that it makes for the commands of any snap. */
 const ofSnapd = /^. file (\/var\/(lib|cache)\/snapd|\/run\/(snapd|mount)|\/root\/snap|\/snap\/bin d)/;
+/** snapd asks it at its start, and it ends when it is idle. */
+const ofTimedated = "- process systemd-timedat";
 
 describe.skipIf(reason !== undefined)("the snap", () => {
   const open = new AsyncDisposableStack();
@@ -145,7 +147,7 @@ describe.skipIf(reason !== undefined)("the snap", () => {
     await a.host.run("rm", "-rf", "/root/.kube", "/var/log/kubernetes");
     const left = async () => {
       const found = await Promise.all([...untouched].map(([{ host }, before]) => scanHost(host, before)));
-      return found.map((lines) => lines.filter((line) => !ofSnapd.test(line)));
+      return found.map((lines) => lines.filter((line) => !ofSnapd.test(line) && line !== ofTimedated));
     };
     await expect.poll(left, { timeout: 40_000, interval: 2_000 }).toEqual([[], []]);
   });
