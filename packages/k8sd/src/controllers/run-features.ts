@@ -99,6 +99,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Reconciler {
   let lookedAt = Number.NEGATIVE_INFINITY;
   let pauseMs = calmMs;
   let types: readonly Manifest[] | undefined;
+  let digests: ImageDigests | undefined;
   const compared = new Set<string>();
 
   /** @returns true when there is nothing to wait for */
@@ -116,7 +117,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Reconciler {
     }
     const facts = { config, ...(await readFacts(kube, signal)) };
     types ??= (await readTypes(deps.manifests, feature.typeDefinitions ?? [])).map(markedFor(feature));
-    const digests = await readImageDigests(deps.manifests);
+    digests ??= await readImageDigests(deps.manifests);
     const wanted = [...types, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
     await feature.refuse?.(kube, signal);
     const gone = await applyFeature(feature.name, wanted, { kube, records, compared }, signal);
