@@ -7,7 +7,8 @@ import { AppError, errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { exists, namesIn, sizeIfThere } from "@k8sd/lib/read-file.ts";
 import { ensureDirectory, syncDirectory } from "@k8sd/lib/write-file.ts";
 import { readImageArchive } from "../components/image-archive.ts";
-import { type FailedImports, importedArchivesOf, isDue } from "../components/import-images.ts";
+import { type FailedImports, isDue } from "../components/import-images.ts";
+import { type ImportedArchives, readImportedArchives } from "../components/imported-archives.ts";
 import type { Host } from "../host/host.ts";
 import { conflictsError } from "../host/preflight.ts";
 import { spaceFor } from "../lifecycle/images/executors.ts";
@@ -47,7 +48,7 @@ export function createImageFollower(deps: ImageFollowerDeps): Reconciler {
   const isRecent = ({ at }: { readonly at: number }): boolean => Date.now() - at <= retryMs;
   let wanted: readonly Archive[] = [];
 
-  async function progressOf({ id }: Archive, imported: ReadonlySet<string>): Promise<ArchiveProgress> {
+  async function progressOf({ id }: Archive, imported: ImportedArchives): Promise<ArchiveProgress> {
     const path = sharedPath(directory, id);
     if (!(await exists(path))) {
       const problem = problems.get(id);
@@ -62,7 +63,7 @@ export function createImageFollower(deps: ImageFollowerDeps): Reconciler {
   }
 
   async function report(signal: AbortSignal): Promise<Readonly<Record<string, ArchiveProgress>>> {
-    const imported = await importedArchivesOf(paths);
+    const imported = await readImportedArchives(paths);
     const states = await Promise.all(
       wanted.map(async (archive) => [archive.id, await progressOf(archive, imported)] as const),
     );
