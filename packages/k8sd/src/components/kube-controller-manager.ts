@@ -20,6 +20,8 @@ function render(node: NodeSpec) {
     after: ["kube-apiserver"],
     args: {
       "--authentication-kubeconfig": paths.kubeconfig.controller,
+      // As kube-scheduler does by default. Otherwise it exits again and again after a boot, until kube-apiserver answers.
+      "--authentication-tolerate-lookup-failure": "true",
       "--authorization-kubeconfig": paths.kubeconfig.controller,
       "--cloud-provider": node.kubelet.cloudProvider,
       ...signingArguments(node),

@@ -150,6 +150,7 @@ describe("kube-apiserver", () => {
 describe("kube-controller-manager", () => {
   const plain = {
     "--authentication-kubeconfig": "/etc/kubernetes/controller.conf",
+    "--authentication-tolerate-lookup-failure": "true",
     "--authorization-kubeconfig": "/etc/kubernetes/controller.conf",
     "--flex-volume-plugin-dir": "/var/lib/kubelet/volume-plugins",
     "--kubeconfig": "/etc/kubernetes/controller.conf",
