@@ -1,20 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { parse } from "yaml";
+import { parseKubeconfig } from "@k8sd/k8sd/kube/kubeconfig.ts";
 import type { KubeObject } from "../ceph.ts";
 import { failing } from "../cli-error.ts";
 import { readText } from "./transport.ts";
-
-interface Kubeconfig {
-  readonly clusters: readonly {
-    readonly name: string;
-    readonly cluster: { readonly server: string; "certificate-authority-data": string };
-  }[];
-  readonly users: readonly {
-    readonly name: string;
-    readonly user: { readonly "client-certificate-data": string; readonly "client-key-data": string };
-  }[];
-}
 
 const plurals: Readonly<Record<string, string>> = { StorageClass: "storageclasses" };
 
@@ -25,16 +14,7 @@ export async function openKube(root: string, signal: AbortSignal) {
   const kubeconfig = await readFile(join(root, "etc/kubernetes/admin.conf"), "utf8").catch(
     failing("Cannot read the administrator's kubeconfig. Run this on a control plane."),
   );
-  const { clusters, users } = parse(kubeconfig) as Kubeconfig;
-  // kubectl sorts entries that a person adds before k8sd's own.
-  const cluster = (clusters.find(({ name }) => name === "k8s") ?? clusters[0])?.cluster;
-  const user = (users.find(({ name }) => name === "k8s-user") ?? users[0])?.user;
-  const pem = (text: string | undefined) => Buffer.from(text ?? "", "base64");
-  const identity = {
-    ca: pem(cluster?.["certificate-authority-data"]),
-    cert: pem(user?.["client-certificate-data"]),
-    key: pem(user?.["client-key-data"]),
-  };
+  const { server, certificateAuthority: ca, certificate: cert, key } = parseKubeconfig(kubeconfig);
 
   async function send(method: "GET" | "PATCH" | "DELETE", path: string, body = "") {
     const { request } = process.getBuiltinModule("node:https");
@@ -43,7 +23,7 @@ export async function openKube(root: string, signal: AbortSignal) {
       "content-type": "application/apply-patch+yaml",
       "content-length": String(Buffer.byteLength(body)),
     };
-    request(new URL(path, cluster?.server), { method, headers, signal, agent: false, ...identity })
+    request(new URL(path, server), { method, headers, signal, agent: false, ca, cert, key })
       .on("response", resolve)
       .on("error", reject)
       .end(body);

@@ -3,6 +3,7 @@ import { createServer } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { renderKubeconfig } from "@k8sd/k8sd/kube/kubeconfig.ts";
 import { expect, test } from "vitest";
 import { keyPair } from "../../../k8sd/test/integration/http/fixtures.ts";
 import { runInProcess } from "../support/in-process.ts";
@@ -43,13 +44,15 @@ test("k8s connect-external-ceph finds MicroCeph and applies its objects, also ag
     writeFile(join(conf, "ceph.conf"), `[global]\nfsid = ${fsid}\nmon host = 127.0.0.1:${at}`);
   await monitorAt(monitorPort);
   await writeFile(join(conf, "ceph.keyring"), `[client.admin]\n\tkey = ${key}`);
-  const base64 = (text: string) => Buffer.from(text).toString("base64");
-  const kubeconfig = {
-    clusters: [{ cluster: { server: `https://127.0.0.1:${port}`, "certificate-authority-data": base64(pair.cert) } }],
-    users: [{ user: { "client-certificate-data": base64(pair.cert), "client-key-data": base64(pair.key) } }],
-  };
+
+  const kubeconfig = renderKubeconfig({
+    server: `https://127.0.0.1:${port}`,
+    certificateAuthority: pair.cert,
+    certificate: pair.cert,
+    key: pair.key,
+  });
   await mkdir(join(root, "etc/kubernetes"), { recursive: true });
-  await writeFile(join(root, "etc/kubernetes/admin.conf"), JSON.stringify(kubeconfig));
+  await writeFile(join(root, "etc/kubernetes/admin.conf"), kubeconfig);
   const first = await run();
   expect(first).toEqual({
     code: 0,
