@@ -126,6 +126,7 @@ describe.skipIf(reason !== undefined)("a reader of the manual", () => {
     const peer = { "OLD-NAME": "first", "NEW-ADDRESS": spare.address };
     await type(worker, backup, "sudo k8s set-address --peer OLD-NAME=NEW-ADDRESS", peer);
     await expect.poll(() => kubectl(spare, "get", "nodes")).toMatch(/worker +Ready/);
+    await expect.poll(() => kubectl(spare, "get", "nodes", "-o", "name")).not.toContain("node/first");
   });
 
   test("uninstalls k8sd", async () => {

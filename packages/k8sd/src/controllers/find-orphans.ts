@@ -10,6 +10,8 @@ export interface Orphan {
   /** etcd's member ID or the Node's UID, which change when an object is made again under its name. */
   readonly id: string;
   readonly name: string;
+  /** Set when the ledger records the removal of its member, so that no operation can be about to claim it. */
+  readonly isCertain?: true;
 }
 
 /** A Node without a member that stays. */
@@ -20,7 +22,7 @@ export interface Spared {
 }
 
 export interface ClusterView {
-  readonly members: readonly Pick<MemberRecord, "name" | "role" | "state" | "addresses">[];
+  readonly members: readonly Pick<MemberRecord, "name" | "role" | "state" | "addresses" | "changedAt">[];
   /** Undefined when the datastore is not a managed etcd. */
   readonly etcd?: { readonly peerPort: number; readonly members: readonly ListedMember[]; readonly self: bigint };
   readonly nodes?: readonly Node[];
@@ -39,11 +41,13 @@ export function findOrphans(view: ClusterView): {
   });
   const spares = unowned.flatMap(({ name, node }): Spared[] => {
     if (!isOurs(node.metadata?.labels ?? {})) return [{ name, reason: "foreign" }];
-    return isReady(node) ? [{ name, reason: "alive" }] : [];
+    return isReady(node) && !isOfRemovedMember(node, view) ? [{ name, reason: "alive" }] : [];
   });
   const spared = new Set(spares.map(({ name }) => name));
-  const nodes = unowned.flatMap(({ name, uid }): Orphan[] =>
-    spared.has(name) ? [] : [{ kind: "node", id: uid, name }],
+  const nodes = unowned.flatMap(({ name, uid, node }): Orphan[] =>
+    spared.has(name)
+      ? []
+      : [{ kind: "node", id: uid, name, ...(isOfRemovedMember(node, view) && { isCertain: true }) }],
   );
   return { orphans: [...etcdOrphans(view, present), ...nodes], spared: spares };
 }
@@ -69,6 +73,14 @@ function etcdOrphans({ etcd }: ClusterView, present: ClusterView["members"]): re
       id: id.toString(16),
       name: name === "" ? peerUrls.join(", ") : name,
     }));
+}
+
+/** kube-apiserver refuses the kubelet of a removed member, so its Node's status is old, as after a restore. */
+function isOfRemovedMember({ metadata }: Node, { members }: ClusterView): boolean {
+  const createdAt = Date.parse(metadata?.creationTimestamp ?? "");
+  return members.some(
+    ({ name, state, changedAt }) => name === metadata?.name && state === "removed" && createdAt < changedAt,
+  );
 }
 
 function isReady({ status }: Node): boolean {
@@ -101,6 +113,6 @@ export function countSightings(before: Sightings, orphans: readonly Orphan[], at
 
 export function dueOrphans(sightings: Sightings, at: number): readonly Orphan[] {
   return [...sightings.values()].flatMap(({ orphan, since, rounds }) =>
-    rounds >= minimumRounds && at - since >= minimumAgeMs ? [orphan] : [],
+    orphan.isCertain || (rounds >= minimumRounds && at - since >= minimumAgeMs) ? [orphan] : [],
   );
 }

@@ -16,6 +16,7 @@ const record = (name: string, address: string, over: Partial<Record> = {}): Reco
   role: "control-plane",
   state: "active",
   addresses: [address],
+  changedAt: Date.parse("2026-03-02T00:00:00Z"),
   ...over,
 });
 
@@ -82,6 +83,17 @@ describe("findOrphans for Kubernetes Nodes", () => {
     const members = [record("w1", "10.0.0.5", { state: "joining" }), record("w2", "10.0.0.6", { state: "removed" })];
     const found = inKubernetes(members, node("w1", "Unknown"), node("w2", "Unknown"));
     expect(found).toEqual({ orphans: [{ kind: "node", id: "uid-w2", name: "w2" }], spared: [] });
+  });
+
+  test("makes the Node of a removed member due at once, also when a snapshot shows it as ready", () => {
+    const removed = record("n2", "10.0.0.2", { state: "removed" });
+    const created = (creationTimestamp: string) =>
+      node("n2", "True", { labels: { "k8sd.io/role": "control-plane" }, creationTimestamp });
+    const due = (members: readonly Record[], found: Node) =>
+      names(dueOrphans(countSightings(new Map(), inKubernetes(members, found).orphans, 0), 0));
+    expect(due([removed], created("2026-03-01T00:00:00Z"))).toEqual(["n2"]);
+    expect(due([removed], created("2026-03-03T00:00:00Z"))).toEqual([]);
+    expect(due([removed, record("n2", "10.0.0.3")], created("2026-03-01T00:00:00Z"))).toEqual([]);
   });
 
   test("spares and reports Nodes that k8sd did not create", () => {
