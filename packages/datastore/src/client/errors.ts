@@ -1,10 +1,10 @@
 import { AppError, errorCode, errorText } from "@k8sd/lib/app-error.ts";
 import { grpcStatus } from "../protocol/enums.ts";
 
-/** Maps a gRPC error to an AppError. Keeps the datastore's message, which has the reason. */
+/** Maps a gRPC error to an AppError. Keeps the datastore's message, and no cause, which would repeat it. */
 export function toAppError(action: string, error: unknown): AppError {
   const code = errorCode(error);
-  const why = error instanceof Error && "details" in error ? String(error.details) : errorText(error);
+  const why = error instanceof Error && "details" in error ? withoutNoise(String(error.details)) : errorText(error);
   const message = `cannot ${action} the datastore: ${why}`;
   const details = { grpcCode: code };
   // etcd has no status code for a request during its shutdown, and a learner's refusal says nothing about the voters.
@@ -12,27 +12,25 @@ export function toAppError(action: string, error: unknown): AppError {
     case grpcStatus.unavailable:
       return new AppError("unavailable", message, {
         remedy: "check that the datastore runs and is reachable",
-        cause: error,
         details,
       });
     case grpcStatus.deadlineExceeded:
-      return new AppError("timeout", message, { remedy: "check the datastore's load and disk", cause: error, details });
+      return new AppError("timeout", message, { remedy: "check the datastore's load and disk", details });
     case grpcStatus.cancelled:
-      return new AppError("cancelled", message, { cause: error, details });
+      return new AppError("cancelled", message, { details });
     case grpcStatus.invalidArgument:
-      return new AppError("invalid", message, { cause: error, details });
+      return new AppError("invalid", message, { details });
     case grpcStatus.notFound:
-      return new AppError("not-found", message, { cause: error, details });
+      return new AppError("not-found", message, { details });
     case grpcStatus.permissionDenied:
     case grpcStatus.unauthenticated:
-      return new AppError("forbidden", message, { cause: error, details });
+      return new AppError("forbidden", message, { details });
     case grpcStatus.failedPrecondition:
     case grpcStatus.aborted:
-      return new AppError("conflict", message, { cause: error, details });
+      return new AppError("conflict", message, { details });
     case grpcStatus.outOfRange: {
       const compacted = why.includes("compacted");
       return new AppError(compacted ? "conflict" : "invalid", message, {
-        cause: error,
         details: { ...details, compacted },
       });
     }
@@ -40,7 +38,6 @@ export function toAppError(action: string, error: unknown): AppError {
       return new AppError("unavailable", message, {
         retryable: false,
         remedy: "compact and defragment the datastore, then disarm its alarm",
-        cause: error,
         details,
       });
     case grpcStatus.dataLoss:
@@ -48,12 +45,18 @@ export function toAppError(action: string, error: unknown): AppError {
         retryable: false,
         remedy:
           "The data of an etcd member differs from the others'. 'etcdctl alarm list' has its ID. Run 'etcdctl alarm disarm', then remove the member's node and let it join again.",
-        cause: error,
         details,
       });
     default:
-      return new AppError("internal", message, { cause: error, details });
+      return new AppError("internal", message, { details });
   }
+}
+
+/** gRPC adds the times of its own steps to a timeout, and a note about name resolution to an error of a connection. */
+function withoutNoise(details: string): string {
+  return details
+    .replace(/^(Deadline exceeded after [\d.]+s),.*$/s, "$1")
+    .replace(/\. Last error: (?:Error: )?(.*?)\.? Resolution note:.*$/s, ": $1");
 }
 
 /** True when a learner refused the call. It answers little more than its own state; any voter answers the same call. */

@@ -50,10 +50,15 @@ export function statusError(what: string, code: number, body: unknown): AppError
 /** The error of a request without a complete answer. */
 export function requestError(what: string, cause: unknown, caller: AbortSignal, deadline: AbortSignal): AppError {
   if (cause instanceof AppError) return cause;
-  if (caller.aborted) return new AppError("cancelled", `cannot ${what}: it was cancelled`, { cause });
-  if (deadline.aborted) {
-    return new AppError("timeout", `cannot ${what}: the Kubernetes API did not answer in time`, { cause });
+  // Without the cause, which only says again that the request was aborted.
+  const late = `cannot ${what}: the Kubernetes API did not answer in time`;
+  if (caller.aborted) {
+    const isDeadline = caller.reason instanceof DOMException && caller.reason.name === "TimeoutError";
+    const reason =
+      caller.reason instanceof Error && !(caller.reason instanceof DOMException) ? caller.reason : undefined;
+    return new AppError("cancelled", isDeadline ? late : `cannot ${what}: it was cancelled`, { cause: reason });
   }
+  if (deadline.aborted) return new AppError("timeout", late);
   return new AppError("unavailable", `cannot ${what}: ${errorText(cause)}`, { cause });
 }
 

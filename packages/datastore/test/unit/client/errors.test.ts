@@ -1,3 +1,4 @@
+import { errorText } from "@k8sd/lib/app-error.ts";
 import { describe, expect, test } from "vitest";
 import { toAppError } from "../../../src/client/errors.ts";
 import { grpcStatus } from "../../../src/protocol/enums.ts";
@@ -19,5 +20,16 @@ describe("toAppError", () => {
       retryable,
       message: `cannot write to the datastore: ${details}`,
     });
+  });
+
+  test.each([
+    [
+      "No connection established. Last error: Error: certificate is not yet valid. Resolution note: ",
+      "No connection established: certificate is not yet valid",
+    ],
+    ["Deadline exceeded after 3.389s,name resolution: 0.878s,Waiting for LB pick", "Deadline exceeded after 3.389s"],
+  ])("gives the reason of %j once", (details, reason) => {
+    const error = toAppError("read from", failure(grpcStatus.unavailable, details));
+    expect(errorText(error)).toBe(`cannot read from the datastore: ${reason}`);
   });
 });

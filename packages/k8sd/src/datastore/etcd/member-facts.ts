@@ -127,6 +127,6 @@ export function refusalOf(error: unknown): Refusal {
 /** The part of an error that names the reason: without gRPC's text around a connection error and without etcd's prefix. */
 export function reasonText(error: unknown): string {
   const text = error instanceof AppError ? error.message : errorText(error);
-  const connection = /Last error: (?:Error: )?(.*?)\.? Resolution note/.exec(text)?.[1];
+  const connection = /No connection established: (.*)$/s.exec(text)?.[1];
   return connection ?? /etcdserver: (.*)$/.exec(text)?.[1] ?? text;
 }

@@ -133,8 +133,8 @@ test.each([
 test("reasonText strips what surrounds the reason", () => {
   const reason = (text: string) =>
     reasonText(new AppError("unavailable", `cannot list the members of the datastore: ${text}`));
-  expect(
-    reason("No connection established. Last error: Error: connect ECONNREFUSED 10.0.0.1:2379. Resolution note: "),
-  ).toBe("connect ECONNREFUSED 10.0.0.1:2379");
+  expect(reason("No connection established: connect ECONNREFUSED 10.0.0.1:2379")).toBe(
+    "connect ECONNREFUSED 10.0.0.1:2379",
+  );
   expect(reason("etcdserver: unhealthy cluster")).toBe("unhealthy cluster");
 });
