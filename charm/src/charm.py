@@ -289,7 +289,7 @@ class K8sdCharm(ops.CharmBase):
             return
         # A ready node can have notes.
         for condition in [] if status.get("ready") else status.get("conditions", []):
-            if not condition["ok"]:
+            if not condition["ok"] and not condition.get("harmless"):
                 event.add_status(ops.WaitingStatus(f"node is not ready: {condition['message']}"))
         event.add_status(ops.ActiveStatus("node is ready"))
 

@@ -14,6 +14,8 @@ export const condition = z.object({
   /** Machine-readable reason, such as `NodeNotReady`. */
   reason: z.string(),
   message: z.string(),
+  /** Set for a note: the node can be ready although the condition is not met. */
+  harmless: z.literal(true).optional(),
   "observed-at": timestamp,
 });
 export type Condition = z.infer<typeof condition>;

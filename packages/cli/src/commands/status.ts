@@ -102,6 +102,6 @@ async function readyStatus(client: Client, signal: AbortSignal): Promise<Cluster
 }
 
 function notReadyReasons(status: ClusterStatus): string {
-  const missing = (status.conditions ?? []).filter((condition) => !condition.ok);
+  const missing = (status.conditions ?? []).filter(({ ok, harmless }) => !ok && !harmless);
   return missing.map(({ name, reason, message }) => `${name}: ${message || reason}`).join("; ");
 }

@@ -6,8 +6,6 @@ interface ConditionWords {
   readonly command?: string;
   /** The message names the command that mends the machine, and contains no words of Kubernetes' users. */
   readonly namesCommand?: true;
-  /** The node is ready nevertheless. */
-  readonly harmless?: true;
 }
 
 /** The last lines of a program's log, with any way of installation. */
@@ -25,23 +23,25 @@ const known: Readonly<Record<string, ConditionWords>> = {
   NodeReady: { subject: "kubelet", command: logOf("kubelet") },
   PodNetworkReady: { subject: "Pod network", namesCommand: true },
   AddressPresent: { subject: "Address of the node", command: "ip address" },
-  PodsHaveNameServers: { subject: "Name servers of Pods", harmless: true },
-  NameServersAnswer: { subject: "Names in Pods", harmless: true },
+  PodsHaveNameServers: { subject: "Name servers of Pods" },
+  NameServersAnswer: { subject: "Names in Pods" },
   PodsStart: { subject: "Start of Pods", command: pods },
-  NodesReady: { subject: "Other nodes", command: "sudo k8s kubectl get nodes", harmless: true },
-  APIServicesAvailable: { subject: "Extensions of the API", harmless: true },
-  PortsOpen: { subject: "Ports", command: mesh, harmless: true },
+  NodesReady: { subject: "Other nodes", command: "sudo k8s kubectl get nodes" },
+  NodesHaveRoom: { subject: "Room on nodes" },
+  ControlPlanesVote: { subject: "Votes in etcd", command: "sudo k8s datastore status" },
+  APIServicesAvailable: { subject: "Extensions of the API" },
+  PortsOpen: { subject: "Ports", command: mesh },
   Copy: { subject: "Clone" },
   ConfigurationApplied: { subject: "Configuration", command: "sudo k8s get" },
-  SettingsUnchanged: { subject: "Edited arguments", harmless: true },
-  DiskFastEnough: { subject: "Speed of the disk", harmless: true },
-  ClockSynchronized: { subject: "Clock", command: "timedatectl", harmless: true },
+  SettingsUnchanged: { subject: "Edited arguments" },
+  DiskFastEnough: { subject: "Speed of the disk" },
+  ClockSynchronized: { subject: "Clock", command: "timedatectl" },
   PodsEncrypted: { subject: "Encryption between nodes" },
   CertificatesRenewed: { subject: "Renewal of certificates", command: "sudo k8s certs-status" },
   PodsForwarded: { subject: "Packets of Pods", namesCommand: true },
-  NetworkPoliciesApplied: { subject: "Network policies", harmless: true },
-  UpgradeContinues: { subject: "Upgrade", command: "sudo k8s upgrade status", harmless: true },
-  OldCasEnded: { subject: "Old CAs", command: "sudo k8s certs rotation", harmless: true },
+  NetworkPoliciesApplied: { subject: "Network policies" },
+  UpgradeContinues: { subject: "Upgrade", command: "sudo k8s upgrade status" },
+  OldCasEnded: { subject: "Old CAs", command: "sudo k8s certs rotation" },
 };
 
 export function wordsOf({ name, reason, message }: Condition): ConditionWords & { readonly message: string } {

@@ -3,6 +3,7 @@ import { residualTime } from "../format/certificates.ts";
 import { reasonText, unreachableText } from "../format/mesh.ts";
 import { logOf, wordsOf } from "./conditions.ts";
 import type { ClusterFacts } from "./facts.ts";
+import { featuresOf } from "./features.ts";
 import { brokenLinks, liveLinks } from "./links.ts";
 import type { Problem, State } from "./view.ts";
 
@@ -56,10 +57,10 @@ const ofConditions: Find = ({ status: { value }, certificates }) =>
     // These certificates are problems of their own.
     const isShown = certificates.value?.certificates.some(({ name }) => condition.message.includes(name));
     if (condition.name === "CertificatesRenewed" && condition.reason === "External" && isShown) return [];
-    const { harmless, message, ...words } = wordsOf(condition);
+    const { message, ...words } = wordsOf(condition);
     const text = condition.name === "NodesReady" ? withoutNodes(message, awayNodes(value)) : message;
     if (text === "") return [];
-    const state = value?.ready === true || harmless === true ? "warning" : "failed";
+    const state = value?.ready === true || condition.harmless ? "warning" : "failed";
     return [{ state, message: text, ...words }];
   });
 
@@ -179,13 +180,7 @@ function isNearEnd({ issued, expires }: Lifetime, now: number, { days, part }: L
 /** Starting features have no time yet. */
 const ofFeatures: Find = ({ status: { value } }) => {
   if (value === undefined) return [];
-  const { dns, gateway, ingress, network } = value;
-  const others = {
-    "load-balancer": value["load-balancer"],
-    "local-storage": value["local-storage"],
-    "metrics-server": value["metrics-server"],
-  };
-  return Object.entries({ dns, gateway, ingress, network, ...others }).flatMap(([name, { enabled, message }]) => {
+  return featuresOf(value).flatMap(({ name, enabled, message }) => {
     if (enabled || !message.startsWith("not ready")) return [];
     return [{ state: "warning", subject: `Feature ${name}`, message, command: "sudo k8s kubectl get pods -A" }];
   });

@@ -4,6 +4,7 @@ import { residualTime } from "../format/certificates.ts";
 import { mebibytes } from "../format/datastore.ts";
 import { wholeSeconds } from "../format/time.ts";
 import type { ClusterFacts, Fact, ObservedOperation } from "./facts.ts";
+import { featuresOf } from "./features.ts";
 import { liveLinks } from "./links.ts";
 import type { Cell, Row, Section, State } from "./view.ts";
 
@@ -145,12 +146,7 @@ function sizeCell(size: number | undefined, quota: number | undefined): Cell | u
 function features({ status }: ClusterFacts) {
   const table: Table = { id: "features", title: "Features", columns: ["Feature", "State"], empty: "Nothing is known." };
   return section(status, table, (value) => {
-    const { network, dns, ingress, gateway } = value;
-    const all = {
-      ...{ network, dns, ingress, gateway, "load-balancer": value["load-balancer"] },
-      ...{ "local-storage": value["local-storage"], "metrics-server": value["metrics-server"] },
-    };
-    return Object.entries(all).map(([name, { enabled, message }]): Row => {
+    return featuresOf(value).map(({ name, enabled, message }): Row => {
       const text = message || (enabled ? "enabled" : "disabled");
       if (enabled) return { state: "ok", cells: [name, text] };
       return { ...(text.startsWith("not ready") ? { state: "warning" } : {}), cells: [name, text] };

@@ -37,15 +37,16 @@ function lines(status: ClusterStatus): readonly string[] {
   return rows.map(([label, value]) => `${label.padEnd(25)} ${value}`);
 }
 
-/** Failed conditions: the reasons why the cluster is not ready, or notes about a ready cluster. */
-function reasons(status: ClusterStatus): string[] {
-  const missing = (status.conditions ?? []).filter((condition) => !condition.ok);
-  if (missing.length === 0) return [];
-  return [
-    "",
-    status.ready ? "notes:" : "not ready because:",
-    ...missing.map(({ name, reason, message }) => `  ${name}: ${message || reason}`),
-  ];
+/** Unmet conditions: the reasons why the cluster is not ready, then the notes. */
+function reasons({ ready, conditions = [] }: ClusterStatus): string[] {
+  const section = (title: string, listed: readonly Condition[]): string[] =>
+    listed.length === 0
+      ? []
+      : ["", title, ...listed.map(({ name, reason, message }) => `  ${name}: ${message || reason}`)];
+  const unmet = conditions.filter(({ ok }) => !ok);
+  const notes = unmet.filter(({ harmless }) => ready || harmless);
+  const causes = unmet.filter((condition) => !notes.includes(condition));
+  return [...section("not ready because:", causes), ...section("notes:", notes)];
 }
 
 type Nodes = NonNullable<ClusterStatus["nodes"]>;

@@ -27,7 +27,14 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
       ],
       conditions: [
         { name: "ServicesRunning", ok: true, reason: "AllRunning", message: "7 services run", "observed-at": at },
-        { name: "PodsHaveNameServers", ok: false, reason: "None", message: "no name server", "observed-at": at },
+        {
+          name: "PodsHaveNameServers",
+          ok: false,
+          reason: "None",
+          message: "no name server",
+          harmless: true,
+          "observed-at": at,
+        },
       ],
     },
   },

@@ -81,6 +81,12 @@ describe("plain status", () => {
     expect(notesOf(rest)).toBe("\nnot ready because:\n  node: no Node is Ready\n  dns: NoAddress\n");
   });
 
+  test("does not give a note as a reason why the cluster is not ready", () => {
+    const withNote = conditions.map((each) => (each.name === "node" ? { ...each, harmless: true as const } : each));
+    const { ready: _ready, ...rest } = aStatus({ conditions: withNote });
+    expect(notesOf(rest)).toBe("\nnot ready because:\n  dns: NoAddress\n\nnotes:\n  node: no Node is Ready\n");
+  });
+
   test("lists the nodes with role, state and last contact only if requested", async () => {
     const nodes = [
       { name: "n1", role: "control-plane", state: "active", address: "10.0.0.1:6400", liveness: "alive" },

@@ -40,7 +40,7 @@ describe("a problem", () => {
   test("is a condition, the most serious first, with a command", () => {
     const problems = withConditions(
       false,
-      condition("PodsHaveNameServers", "no name server"),
+      { ...condition("PodsHaveNameServers", "no name server"), harmless: true },
       condition("PodNetworkReady", "a module is missing. Run 'modprobe br_netfilter'"),
       condition("ServicesRunning", "kubelet is stopped (exit 1), kube-proxy is stopped"),
     );

@@ -1,7 +1,8 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
 import { encryptionAnnotation } from "../components/network/wireguard.ts";
+import { readBootId } from "../host/processes.ts";
 import type { KubeClient } from "../kube/kube-client.ts";
-import { nodeReadiness } from "../kube/node-readiness.ts";
+import { ownReadiness } from "../kube/node-readiness.ts";
 import { type Node, nodes } from "../kube/resources.ts";
 import { warnAbout } from "../kube/warn.ts";
 import type { Notices } from "../node/notices.ts";
@@ -56,7 +57,7 @@ export function createNodeState(deps: NodeStateDeps): Reconciler {
         if (isKind(error, "not-found")) return {};
         throw error;
       });
-      const { ok, reason, message } = nodeReadiness(name, node);
+      const { ok, reason, message } = ownReadiness(name, node, await readBootId());
       if (tellsReadiness) notices.set("NodeReady", ok ? undefined : { reason, message });
       if (node.metadata === undefined) return unreadyMs;
       const unmet = notices.all().filter((notice) => notice.harmless !== true && notice.name !== "NodeReady");

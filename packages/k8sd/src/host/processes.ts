@@ -14,6 +14,11 @@ export interface ProcessStat {
 /** The kernel's USER_HZ, 100 on every architecture that Linux runs on today. */
 const ticksPerSecond = 100;
 
+/** Changes with each start of the machine. */
+export async function readBootId(): Promise<string> {
+  return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+}
+
 export async function processIds(proc = "/proc"): Promise<readonly number[]> {
   return (await readdir(proc)).filter((name) => /^\d+$/.test(name)).map(Number);
 }

@@ -16,3 +16,12 @@ export function nodeReadiness(name: string, { status }: Node): Readiness {
     message: `node ${name} is not Ready: ${ready?.message ?? "its kubelet has not reported yet"}`,
   };
 }
+
+/** The same for this machine's Node, which after a quick restart still has the status from before it. */
+export function ownReadiness(name: string, node: Node, bootId: string): Readiness {
+  const readiness = nodeReadiness(name, node);
+  const reportedIn = node.status?.nodeInfo?.bootID;
+  if (!readiness.ok || !reportedIn || reportedIn === bootId) return readiness;
+  const message = `node ${name} is not Ready: its kubelet has not reported since the machine started`;
+  return { ok: false, reason: "EarlierBoot", message };
+}

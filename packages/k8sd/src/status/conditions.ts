@@ -6,7 +6,7 @@ import { withDeadline } from "@k8sd/lib/wait.ts";
 import { enabledComponents } from "../components/all-components.ts";
 import type { ServiceManager } from "../host/services/service-manager.ts";
 import type { KubeClient } from "../kube/kube-client.ts";
-import { nodeReadiness } from "../kube/node-readiness.ts";
+import { ownReadiness } from "../kube/node-readiness.ts";
 import { nodes } from "../kube/resources.ts";
 import type { Notice } from "../node/notices.ts";
 import type { LocalNode } from "../node/record.ts";
@@ -23,6 +23,7 @@ export interface ConditionDeps {
   readonly kube: (() => Promise<KubeClient>) | undefined;
   /** Set while the cluster's data is being migrated. */
   readonly moving: () => Notice | undefined;
+  readonly bootId: () => Promise<string>;
   readonly now: () => number;
 }
 
@@ -64,7 +65,7 @@ export async function observeConditions(
       ? {}
       : {
           APIServerReady: async (abort: AbortSignal) => observeApiServer(await kube(), withQuorum(abort)),
-          NodeReady: async (abort: AbortSignal) => observeNode(input.spec.name, await kube(), withQuorum(abort)),
+          NodeReady: async (abort: AbortSignal) => observeNode(input.spec.name, await kube(), deps, withQuorum(abort)),
         }),
   };
   return Promise.all(
@@ -140,6 +141,11 @@ async function observeApiServer(kube: KubeClient, signal: AbortSignal): Promise<
   return { ok: true, reason: "Answered", message: "/readyz is ok" };
 }
 
-async function observeNode(name: string, kube: KubeClient, signal: AbortSignal): Promise<Observation> {
-  return nodeReadiness(name, await kube.get(nodes, { name }, { signal }));
+async function observeNode(
+  name: string,
+  kube: KubeClient,
+  { bootId }: Pick<ConditionDeps, "bootId">,
+  signal: AbortSignal,
+): Promise<Observation> {
+  return ownReadiness(name, await kube.get(nodes, { name }, { signal }), await bootId());
 }

@@ -3,6 +3,7 @@ import { createShared } from "@k8sd/lib/shared.ts";
 import type { DatastoreSpec } from "../components/component.ts";
 import { toUserFacing } from "../config/user-facing.ts";
 import type { Host } from "../host/host.ts";
+import { readBootId } from "../host/processes.ts";
 import type { ServiceManager, ServiceStatus } from "../host/services/service-manager.ts";
 import type { ContactOf } from "../mesh/contact.ts";
 import type { Liveness } from "../mesh/member-table.ts";
@@ -101,6 +102,7 @@ export function createStatus(deps: StatusDeps) {
                 moving: deps.moving,
                 quorumRemedy: () => quorumAdvice(input.spec, { members: roster.members, contact: deps.contact }),
                 heardAt: roster.heardAt,
+                bootId: readBootId,
                 now,
               },
               signal,
@@ -111,7 +113,14 @@ export function createStatus(deps: StatusDeps) {
       const noted = [...notices.all(), ...(away === undefined ? [] : [{ name: "ControlPlanesVote", ...away }])];
       const conditions = [
         ...observed,
-        ...noted.map(({ name, reason, message }) => ({ name, reason, message, ok: false, "observed-at": at })),
+        ...noted.map(({ name, reason, message, harmless }) => ({
+          name,
+          reason,
+          message,
+          ok: false,
+          ...(harmless && { harmless }),
+          "observed-at": at,
+        })),
       ];
       const ready = observed.every(({ ok }) => ok) && noted.every(({ harmless }) => harmless);
       const { datastore } = input.spec;

@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, open, readFile, rm } from "node:fs/promises";
+import { mkdir, open, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { AppError, errorCode, errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { orAborted, poll } from "@k8sd/lib/wait.ts";
-import { parseProcessStat, processIds, readProcessStat } from "../processes.ts";
+import { parseProcessStat, processIds, readBootId, readProcessStat } from "../processes.ts";
 import { resolveIdentity } from "../users.ts";
 import type { Identity } from "./plan.ts";
 
@@ -87,8 +87,7 @@ async function started(child: ChildProcess, { argv }: SpawnOptions): Promise<Pro
 export async function findProcess(recordPath: string): Promise<Process | undefined> {
   const [boot = "", recorded = ""] = (await readTextOrEmpty(recordPath)).split("\n");
   const wanted = parseProcessStat(recorded);
-  if (wanted === undefined || boot !== (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim())
-    return undefined;
+  if (wanted === undefined || boot !== (await readBootId())) return undefined;
   const alive = async (): Promise<boolean> => {
     const now = await readProcessStat(wanted.pid);
     return now !== undefined && now.startTime === wanted.startTime && now.state !== "Z";

@@ -110,7 +110,7 @@ export function conditionsOf(state: NodeState, status: ClusterStatus | undefined
     if (unmet !== undefined) return { type, status: "False", reason: unmet.reason, message: unmet.message };
     return { type, status: found.length === 0 ? "False" : "True" };
   };
-  const unready = all.find(({ ok }) => !ok);
+  const unready = all.find(({ ok, harmless }) => !ok && !harmless);
   const why = unready === undefined ? {} : { reason: unready.reason, message: unready.message };
   return [
     status?.ready ? { type: "ClusterReady", status: "True" } : { type: "ClusterReady", status: "False", ...why },

@@ -24,11 +24,35 @@ test.each([
       heardAt: () => 0,
       kube: async () => ({ raw, get: async () => ({}) }) as never,
       moving: () => undefined,
+      bootId: async () => "this",
       now: () => 0,
     },
     AbortSignal.timeout(10_000),
   );
   expect(conditions.find(({ name }) => name === "APIServerReady")).toMatchObject(expected);
+});
+
+test.each([
+  ["this", { ok: true }],
+  ["", { ok: true }],
+  ["earlier", { ok: false, reason: "EarlierBoot" }],
+] as const)("the node is ready only by a report from this boot of the machine: %j", async (bootID, expected) => {
+  const node = { status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo: { bootID } } };
+  const conditions = await observeConditions(
+    aBootstrapInput({ kubernetes: true }),
+    {
+      services: { statuses: async () => [] },
+      datastore: undefined,
+      quorumRemedy: () => "",
+      heardAt: () => 0,
+      kube: async () => ({ raw: async () => "ok", get: async () => node }) as never,
+      moving: () => undefined,
+      bootId: async () => "this",
+      now: () => 0,
+    },
+    AbortSignal.timeout(10_000),
+  );
+  expect(conditions.find(({ name }) => name === "NodeReady")).toMatchObject(expected);
 });
 
 test("services run also while the datastore has no quorum", async () => {
@@ -46,6 +70,7 @@ test("services run also while the datastore has no quorum", async () => {
       kube: async () =>
         ({ raw: (_path: string, { signal }: { signal: AbortSignal }) => sleep(60_000, signal) }) as never,
       moving: () => undefined,
+      bootId: async () => "this",
       now: () => 0,
     },
     AbortSignal.timeout(10_000),
