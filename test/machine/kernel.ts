@@ -25,6 +25,10 @@ export interface Kernel {
 
 const source = { suites: ["forky", "sid"], packages: ["linux-source-7.2"], minimum: "7.2~" };
 const configFile = join(import.meta.dirname, "kernel.config");
+/** They make a machine faster, and change nothing else for its programs. */
+const patchFiles = ["clock-in-vdso", "defer-ipis", "share-host-cpu"].map((name) =>
+  join(import.meta.dirname, "patches", `${name}.patch`),
+);
 const stepDeadlineMs = 15 * 60_000;
 /** A build takes 22 minutes of processor time, which a busy machine gives it slowly. */
 const buildDeadlineMs = 3 * 60 * 60_000;
@@ -38,7 +42,10 @@ export async function obtainKernel(context: KernelContext): Promise<Kernel> {
   const archive = process.env.K8SD_MACHINE_KERNEL;
   const key = archive
     ? cacheKey("machine-kernel", [archive, await changedAt(archive)])
-    : cacheKey("machine-kernel", [source, await readFile(configFile, "utf8")]);
+    : cacheKey("machine-kernel", [
+        source,
+        ...(await Promise.all([configFile, ...patchFiles].map((file) => readFile(file, "utf8")))),
+      ]);
   await cache.obtain("parts", key, (directory) =>
     archive ? unpackArchive(archive, directory, context) : buildKernel(directory, context),
   );
@@ -66,7 +73,7 @@ async function unpackArchive(archive: string, directory: string, { signal }: Ker
 /** Fails before the download of the sources when a program for the build is missing. */
 async function expectBuildPrograms(signal: AbortSignal): Promise<void> {
   const missing: string[] = [];
-  for (const program of ["make", "gcc", "flex", "bison", "bc", "strip"]) {
+  for (const program of ["make", "gcc", "flex", "bison", "bc", "patch", "strip"]) {
     const lookup = { program, args: ["--version"], signal, deadlineMs: stepDeadlineMs };
     await runCommand(lookup).catch(() => missing.push(program));
   }
@@ -79,7 +86,7 @@ async function expectBuildPrograms(signal: AbortSignal): Promise<void> {
 
 async function buildKernel(directory: string, { archive, cache, signal, report }: KernelContext): Promise<unknown> {
   await expectBuildPrograms(signal);
-  report("machine-kernel: building it from Debian's source package, which takes about 12 minutes on two cores");
+  report("machine-kernel: building it from Debian's source package, which takes 12 to 35 minutes on two cores");
   await using scratch = await cache.scratch();
   const debian = createDebian({ archive, directory: join(scratch.path, "apt"), signal }, { run: runCommand });
   const { version } = await debian.unpack(source, scratch.path);
@@ -90,6 +97,7 @@ async function buildKernel(directory: string, { archive, cache, signal, report }
   const make = (...args: string[]) => run("make", ["-s", "ARCH=um", ...args], buildDeadlineMs);
   const tarball = (await readdir(join(scratch.path, "usr/src"))).find((name) => name.includes(".tar"));
   await run("tar", ["--strip-components=1", "-xf", join(scratch.path, "usr/src", tarball ?? "")]);
+  for (const file of patchFiles) await run("patch", ["--batch", "--strip=1", "--input", file]);
   await make("x86_64_defconfig");
   await run("scripts/kconfig/merge_config.sh", ["-m", ".config", configFile]);
   await make("olddefconfig");

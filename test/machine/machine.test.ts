@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { stringify } from "yaml";
-import { becomesReady, bootstrap, k8s, kubectl } from "../expect-node.ts";
+import { becomesReady, bootstrap, k8s, kubectl, statusText } from "../expect-node.ts";
 import { hostsUnavailable } from "../hosts/available.ts";
 import type { Network } from "../hosts/network.ts";
 import { webImage } from "../kubernetes/images/names.ts";
@@ -73,9 +73,35 @@ describe.skipIf(reason !== undefined)("machines whose kernel has loaded no modul
     await a.boot();
     await becomesReady(a, "300s");
     console.log(`ready ${((performance.now() - start) / 1000).toFixed(1)} s after the start`);
+    const bootId = (await a.run("cat", "/proc/sys/kernel/random/boot_id")).stdout.trim();
+    expect(await kubectl(a, "get", "node", "a", "-o", "jsonpath={.status.nodeInfo.bootID}")).toBe(bootId);
+    await expect.poll(page, { timeout: 120_000 }).toContain("200 OK");
+    console.log(`the Service answers ${((performance.now() - start) / 1000).toFixed(1)} s after the start`);
     const journal = (await a.run("journalctl", "-b", "-1", "-o", "cat", "--no-pager")).stdout;
     // Containers have 20 s.
     expect(journal).not.toMatch(/\.service: .*timed out/);
+    expect((await a.run("journalctl", "-b", "-t", "systemd", "-o", "cat")).stdout).not.toMatch(
+      /k8s.*Main process exited/,
+    );
+  });
+
+  test("Pods run again after a power cut, and keep no addresses from before it", async () => {
+    await a.cutPower();
+    await a.boot();
+    await becomesReady(a, "300s");
+    await expect.poll(page, { timeout: 120_000 }).toContain("200 OK");
+    const leased = async () => (await a.run("ls", "/var/lib/cni/networks/k8sd")).stdout.match(/^[\d.]+$/gm)?.toSorted();
+    const used = async () =>
+      (await kubectl(a, "get", "pods", "-o", "jsonpath={.items[*].status.podIP}")).split(" ").toSorted();
+    await expect.poll(async () => `${await leased()}` === `${await used()}`, { timeout: 120_000 }).toBe(true);
+  });
+
+  test("a node whose clock is behind its certificates says so, and is ready when the clock is set", async () => {
+    await a.run("date", "-s", "-400 days");
+    await a.run("systemctl", "restart", "k8sd", "k8s-kube-apiserver", "k8s-kubelet");
+    await expect.poll(() => statusText(a), { timeout: 110_000, interval: 2_000 }).toContain("Set the clock");
+    await a.run("date", "-s", `@${Date.now() / 1000}`);
+    await becomesReady(a, "300s");
     await expect.poll(page, { timeout: 120_000 }).toContain("200 OK");
   });
 

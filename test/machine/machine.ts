@@ -31,6 +31,7 @@ export interface MachineOptions {
   readonly megabytes?: number;
 }
 
+const clockSourceFile = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
 const bootMs = 120_000;
 const offMs = 180_000;
 
@@ -71,6 +72,8 @@ export async function createMachine(options: MachineOptions): Promise<Machine> {
       `mem=${megabytes}M`,
       "ncpus=2",
       "seccomp=on",
+      // The TSC, where this computer trusts it. A kernel ignores a name that it does not know.
+      `clocksource=${(await readFile(clockSourceFile, "utf8")).trim()}`,
       // Changes go to a file of this machine.
       `ubd0=${directory}/disk,${root.image}`,
       `ubd1r=${tree}`,

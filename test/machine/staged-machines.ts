@@ -15,7 +15,7 @@ sed -i 's|/snap/k8s/current|/media|' /etc/fstab
 systemctl daemon-reload
 systemctl start media.mount`;
 
-/** Each system call and each look at the clock is slow in this kernel, and Go programs need twice the time with several threads. */
+/** This kernel runs one thread of a process at a time, and signals are slow in it. */
 const goSettings = "GOMAXPROCS=1 GODEBUG=asyncpreemptoff=1";
 
 /** Prepares the kernel, Debian and the staged tree. */
