@@ -90,10 +90,14 @@ describe.skipIf(reason !== undefined)("machines whose kernel has loaded no modul
     await a.boot();
     await becomesReady(a, "300s");
     await expect.poll(page, { timeout: 120_000 }).toContain("200 OK");
-    const leased = async () => (await a.run("ls", "/var/lib/cni/networks/k8sd")).stdout.match(/^[\d.]+$/gm)?.toSorted();
-    const used = async () =>
-      (await kubectl(a, "get", "pods", "-o", "jsonpath={.items[*].status.podIP}")).split(" ").toSorted();
-    await expect.poll(async () => `${await leased()}` === `${await used()}`, { timeout: 120_000 }).toBe(true);
+    const ofPods = "cd /var/lib/cni/networks/k8sd && grep -L k8sd-probe [0-9]*";
+    const reserved = async () => (await a.tryRun(["sh", "-c", ofPods])).stdout.trim().split("\n");
+    const used = () => kubectl(a, "get", "pods", "-o", "jsonpath={.items[*].status.podIP}");
+    const lost = async () => {
+      const addresses = (await used()).split(" ");
+      return (await reserved()).filter((address) => !addresses.includes(address));
+    };
+    await expect.poll(lost, { timeout: 120_000 }).toEqual([]);
   });
 
   test("a node whose clock is behind its certificates says so, and is ready when the clock is set", async () => {

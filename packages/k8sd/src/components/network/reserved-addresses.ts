@@ -32,10 +32,12 @@ const unusable = 3;
 const spare = 8;
 /** A Pod that is starting has an address before the container runtime lists it. */
 const startMs = 600_000;
+/** The plugin creates a file and then writes the owner into it. */
+const writeMs = 10_000;
 
 /**
- * Releases addresses of Pods that do not exist any more when few are left. A power cut or a full disk can keep the
- * plugins from releasing them, until no Pod of the node gets an address.
+ * Releases addresses without an owner, and those of Pods that do not exist any more when few are left. A power cut or a
+ * full disk can keep the plugins from releasing them, until no Pod of the node gets an address.
  * @returns the number of released addresses
  */
 export async function releaseLostAddresses(
@@ -44,18 +46,32 @@ export async function releaseLostAddresses(
   pods: () => Promise<ReadonlySet<string>>,
   now: number,
 ): Promise<number> {
+  const ownerless = await releaseOwnerless(node, now);
   const names = await namesIn(folderOf(node));
   const ranges = node.network.nodePodCidrs.flatMap((cidr) => parseCidr(cidr) ?? []);
   const isScarce = ranges.some((range) => {
     const used = names.flatMap((name) => parseIp(name) ?? []).filter((ip) => contains(range, ip)).length;
     return range.last - range.first + 1n - BigInt(unusable + spare) < BigInt(used);
   });
-  if (!isScarce) return 0;
+  if (!isScarce) return ownerless;
   const known = await pods();
-  let released = 0;
+  let released = ownerless;
   for (const { path, owner } of await reservedAddresses(node)) {
     if (!/^[0-9a-f]{64}$/.test(owner) || known.has(owner)) continue;
     if (now - (await stat(path)).mtimeMs < startMs) continue;
+    await rm(path, { force: true });
+    released += 1;
+  }
+  return released;
+}
+
+/** A power cut leaves recent files empty, and the plugin finds the files of a Pod by their content. */
+async function releaseOwnerless(node: Pick<NodeSpec, "paths">, now: number): Promise<number> {
+  let released = 0;
+  for (const { path, owner } of await reservedAddresses(node)) {
+    // The plugin may have deleted the file since.
+    const file = owner === "" ? await stat(path).catch(() => undefined) : undefined;
+    if (file?.size !== 0 || Math.abs(now - file.mtimeMs) < writeMs) continue;
     await rm(path, { force: true });
     released += 1;
   }

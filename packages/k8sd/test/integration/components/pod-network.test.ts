@@ -63,3 +63,13 @@ test("addresses of Pods that do not exist are released when few are left", async
   expect(await release()).toBe(221);
   expect(await readdir(folder)).toHaveLength(1 + 8 + 10 + 10);
 });
+
+test("an address whose file a power cut left empty is released at once, unless the plugin is writing it", async () => {
+  const folder = join(cniState, "networks/k8sd");
+  for (const name of ["lock", "10.1.0.2", "10.1.0.3"]) await writeFile(join(folder, name), "");
+  const now = Date.now();
+  for (const name of ["lock", "10.1.0.2"]) await utimes(join(folder, name), new Date(), new Date(now - 60_000));
+  await utimes(join(folder, "10.1.0.3"), new Date(), new Date(now));
+  expect(await releaseLostAddresses(node(), async () => new Set(), now)).toBe(1);
+  expect((await readdir(folder)).toSorted()).toEqual(["10.1.0.3", "lock"]);
+});
