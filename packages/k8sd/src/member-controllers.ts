@@ -1,3 +1,4 @@
+import { uptime } from "node:os";
 import type { SealKeyState, UpgradeReportResponse } from "@k8sd/api-types";
 import { AppError, isKind } from "@k8sd/lib/app-error.ts";
 import { datastoreKind } from "./components/datastore-kind.ts";
@@ -31,6 +32,7 @@ import { createRoutes, readKernelRoutes } from "./controllers/pod-routes.ts";
 import { createApiServers } from "./controllers/proxy-endpoints.ts";
 import { createNodeState } from "./controllers/publish-node-state.ts";
 import { createSampler } from "./controllers/record-samples.ts";
+import { createLeaderLeases } from "./controllers/release-leader-leases.ts";
 import type { DeadNodes } from "./controllers/remove-dead-nodes.ts";
 import { createImageKeeper } from "./controllers/repeat-image-import.ts";
 import { createClusterCheck } from "./controllers/report-unready-nodes.ts";
@@ -162,6 +164,11 @@ export function createMemberControllers(
       kube: connections.kube,
       members: roster.members,
       ledger: async () => createLedger(await connections.datastore()),
+    }),
+    createLeaderLeases(input.nodeId, {
+      kube: connections.kube,
+      members: roster.members,
+      bootedAt: () => deps.now() - uptime() * 1000,
     }),
     createClusterConfigMap({ ...deps, ...connections }),
     createFeatures({

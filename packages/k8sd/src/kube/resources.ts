@@ -122,6 +122,10 @@ export interface CustomResourceDefinition extends KubeObject {
   };
 }
 
+export interface Lease extends KubeObject {
+  readonly spec?: { readonly holderIdentity?: string; readonly renewTime?: string };
+}
+
 export interface EndpointSlice extends KubeObject {
   readonly endpoints?: readonly { readonly conditions?: { readonly ready?: boolean } }[] | null;
 }
@@ -197,6 +201,7 @@ export const networkPolicies: Resource<NetworkPolicy> = {
   plural: "networkpolicies",
   namespaced: true,
 };
+export const leases: Resource<Lease> = { api: "/apis/coordination.k8s.io/v1", plural: "leases", namespaced: true };
 export const events: Resource<Event> = { api: "/api/v1", plural: "events", namespaced: true };
 export const storageClasses: Resource<KubeObject> = {
   api: "/apis/storage.k8s.io/v1",
