@@ -14,7 +14,7 @@ const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 /** Threads of the kernel and workers of udev come and go, and the scan itself makes systemd mount binfmt_misc. */
-const ofKernel = /^. process (kworker|\(udev-worker\))|^. file \/run\/udev\/|binfmt_misc/;
+const ofKernel = /^. process (kworker|ext4lazyinit|\(udev-worker\))|^. file \/run\/udev\/|binfmt_misc/;
 
 test.skipIf(reason !== undefined)(
   "the Debian package makes a node of an empty machine, and leaves no trace",
