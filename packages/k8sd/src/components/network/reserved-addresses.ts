@@ -1,5 +1,7 @@
+import type { Stats } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { isMissingFile } from "@k8sd/lib/app-error.ts";
 import { contains, isIp, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import { namesIn, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import type { NodeSpec } from "../component.ts";
@@ -46,34 +48,47 @@ export async function releaseLostAddresses(
   pods: () => Promise<ReadonlySet<string>>,
   now: number,
 ): Promise<number> {
-  const ownerless = await releaseOwnerless(node, now);
-  const names = await namesIn(folderOf(node));
-  const ranges = node.network.nodePodCidrs.flatMap((cidr) => parseCidr(cidr) ?? []);
-  const isScarce = ranges.some((range) => {
-    const used = names.flatMap((name) => parseIp(name) ?? []).filter((ip) => contains(range, ip)).length;
-    return range.last - range.first + 1n - BigInt(unusable + spare) < BigInt(used);
-  });
-  if (!isScarce) return ownerless;
+  const reserved = await reservedAddresses(node);
+  const ownerless = await release(
+    reserved.filter(({ owner }) => owner === ""),
+    // A power cut leaves recent files empty, and the plugin finds the files of a Pod by their content.
+    ({ size, mtimeMs }) => size === 0 && Math.abs(now - mtimeMs) >= writeMs,
+  );
+  const rest = reserved.filter((each) => !ownerless.includes(each));
+  if (!isScarce(node.network.nodePodCidrs, rest)) return ownerless.length;
   const known = await pods();
-  let released = ownerless;
-  for (const { path, owner } of await reservedAddresses(node)) {
-    if (!/^[0-9a-f]{64}$/.test(owner) || known.has(owner)) continue;
-    if (now - (await stat(path)).mtimeMs < startMs) continue;
-    await rm(path, { force: true });
-    released += 1;
-  }
-  return released;
+  const lost = await release(
+    rest.filter(({ owner }) => /^[0-9a-f]{64}$/.test(owner) && !known.has(owner)),
+    ({ mtimeMs }) => now - mtimeMs >= startMs,
+  );
+  return ownerless.length + lost.length;
 }
 
-/** A power cut leaves recent files empty, and the plugin finds the files of a Pod by their content. */
-async function releaseOwnerless(node: Pick<NodeSpec, "paths">, now: number): Promise<number> {
-  let released = 0;
-  for (const { path, owner } of await reservedAddresses(node)) {
+function isScarce(cidrs: readonly string[], reserved: readonly Reservation[]): boolean {
+  const ips = reserved.flatMap(({ address }) => parseIp(address) ?? []);
+  return cidrs
+    .flatMap((cidr) => parseCidr(cidr) ?? [])
+    .some((range) => {
+      const used = ips.filter((ip) => contains(range, ip)).length;
+      return range.last - range.first + 1n - BigInt(unusable + spare) < BigInt(used);
+    });
+}
+
+/** @returns the candidates whose files it has deleted */
+async function release(
+  candidates: readonly Reservation[],
+  isDue: (file: Stats) => boolean,
+): Promise<readonly Reservation[]> {
+  const released: Reservation[] = [];
+  for (const candidate of candidates) {
     // The plugin may have deleted the file since.
-    const file = owner === "" ? await stat(path).catch(() => undefined) : undefined;
-    if (file?.size !== 0 || Math.abs(now - file.mtimeMs) < writeMs) continue;
-    await rm(path, { force: true });
-    released += 1;
+    const file = await stat(candidate.path).catch((error: unknown) => {
+      if (isMissingFile(error)) return undefined;
+      throw error;
+    });
+    if (file === undefined || !isDue(file)) continue;
+    await rm(candidate.path, { force: true });
+    released.push(candidate);
   }
   return released;
 }
