@@ -1,4 +1,3 @@
-import { uptime } from "node:os";
 import type { SealKeyState, UpgradeReportResponse } from "@k8sd/api-types";
 import { AppError, isKind } from "@k8sd/lib/app-error.ts";
 import { datastoreKind } from "./components/datastore-kind.ts";
@@ -50,6 +49,7 @@ import { createUpgradeObject } from "./controllers/upgrade-object.ts";
 import { createClockWatch } from "./controllers/watch-clock.ts";
 import { createDiskWatch } from "./controllers/watch-disk.ts";
 import { createPortWatch } from "./controllers/watch-ports.ts";
+import { bootedAt } from "./host/processes.ts";
 import { createReleases } from "./host/releases.ts";
 import { createKubeClient } from "./kube/kube-client.ts";
 import { readKubeconfig } from "./kube/kubeconfig.ts";
@@ -168,7 +168,7 @@ export function createMemberControllers(
     createLeaderLeases(input.nodeId, {
       kube: connections.kube,
       members: roster.members,
-      bootedAt: () => deps.now() - uptime() * 1000,
+      bootedAt: () => bootedAt(deps.now()),
     }),
     createClusterConfigMap({ ...deps, ...connections }),
     createFeatures({

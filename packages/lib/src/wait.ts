@@ -68,7 +68,8 @@ export function untilAborted(signal: AbortSignal): Promise<void> {
   });
 }
 
-function isTimeout({ aborted, reason }: AbortSignal): boolean {
+/** True when a deadline has aborted the signal. */
+export function isTimeout({ aborted, reason }: AbortSignal): boolean {
   return aborted && reason instanceof DOMException && reason.name === "TimeoutError";
 }
 

@@ -1,5 +1,6 @@
 import type { ListedMember } from "@k8sd/datastore/client/datastore.ts";
 import { isOurs } from "../components/node-labels.ts";
+import { nodeReadiness } from "../kube/node-readiness.ts";
 import type { Node } from "../kube/resources.ts";
 import type { MemberRecord } from "../ledger/records.ts";
 import { peerUrl } from "../node/datastore-spec.ts";
@@ -41,7 +42,7 @@ export function findOrphans(view: ClusterView): {
   });
   const spares = unowned.flatMap(({ name, node }): Spared[] => {
     if (!isOurs(node.metadata?.labels ?? {})) return [{ name, reason: "foreign" }];
-    return isReady(node) && !isOfRemovedMember(node, view) ? [{ name, reason: "alive" }] : [];
+    return nodeReadiness(name, node).ok && !isOfRemovedMember(node, view) ? [{ name, reason: "alive" }] : [];
   });
   const spared = new Set(spares.map(({ name }) => name));
   const nodes = unowned.flatMap(({ name, uid, node }): Orphan[] =>
@@ -81,10 +82,6 @@ function isOfRemovedMember({ metadata }: Node, { members }: ClusterView): boolea
   return members.some(
     ({ name, state, changedAt }) => name === metadata?.name && state === "removed" && createdAt < changedAt,
   );
-}
-
-function isReady({ status }: Node): boolean {
-  return status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") ?? false;
 }
 
 export interface Sighting {

@@ -8,7 +8,7 @@ export interface LeaderLeasesDeps {
   readonly kube: () => Promise<Pick<KubeClient, "get" | "patch">>;
   readonly members: () => readonly Pick<KnownMember, "id" | "role" | "state">[];
   /** When the machine started, in milliseconds since the Unix epoch. */
-  readonly bootedAt: () => number;
+  readonly bootedAt: () => Promise<number>;
 }
 
 const programs = ["kube-controller-manager", "kube-scheduler"] as const;
@@ -27,7 +27,8 @@ export function createLeaderLeases(self: string, { kube, members, bootedAt }: Le
     const ref = { namespace: "kube-system", name };
     try {
       const { metadata, spec } = await client.get(leases, ref, { signal });
-      if (!spec?.holderIdentity || !(Date.parse(spec.renewTime ?? "") < bootedAt())) return;
+      const isOld = Date.parse(spec?.renewTime ?? "") < (await bootedAt());
+      if (!spec?.holderIdentity || !isOld) return;
       const patch = { metadata: { resourceVersion: metadata?.resourceVersion }, spec: { holderIdentity: "" } };
       await client.patch(leases, ref, patch, { signal });
     } catch (error) {

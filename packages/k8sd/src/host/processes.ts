@@ -47,9 +47,14 @@ export function parseProcessStat(line: string): ProcessStat | undefined {
   return { pid, state, parent: Number(fields[1]), group: Number(fields[2]), startTime };
 }
 
+/** When the machine started, in milliseconds since the Unix epoch. */
+export async function bootedAt(now: number): Promise<number> {
+  return now - Number.parseFloat(await readFile("/proc/uptime", "utf8")) * 1000;
+}
+
 /** When a process started, in milliseconds since the Unix epoch; undefined when it has ended. */
 export async function processStartedAt(pid: number, now: number): Promise<number | undefined> {
-  const [stat, uptime] = await Promise.all([readProcessStat(pid), readFile("/proc/uptime", "utf8")]);
+  const [stat, boot] = await Promise.all([readProcessStat(pid), bootedAt(now)]);
   if (stat === undefined) return undefined;
-  return now - (Number.parseFloat(uptime) - Number(stat.startTime) / ticksPerSecond) * 1000;
+  return boot + (Number(stat.startTime) / ticksPerSecond) * 1000;
 }

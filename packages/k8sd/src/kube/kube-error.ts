@@ -1,4 +1,5 @@
 import { AppError, type ErrorKind, errorText } from "@k8sd/lib/app-error.ts";
+import { isTimeout } from "@k8sd/lib/wait.ts";
 
 interface Status {
   readonly reason: string;
@@ -50,13 +51,13 @@ export function statusError(what: string, code: number, body: unknown): AppError
 /** The error of a request without a complete answer. */
 export function requestError(what: string, cause: unknown, caller: AbortSignal, deadline: AbortSignal): AppError {
   if (cause instanceof AppError) return cause;
-  // Without the cause, which only says again that the request was aborted.
+  // After an abort, the cause only says again that the request was aborted.
   const late = `cannot ${what}: the Kubernetes API did not answer in time`;
+  if (isTimeout(caller)) return new AppError("cancelled", late);
   if (caller.aborted) {
-    const isDeadline = caller.reason instanceof DOMException && caller.reason.name === "TimeoutError";
-    const reason =
-      caller.reason instanceof Error && !(caller.reason instanceof DOMException) ? caller.reason : undefined;
-    return new AppError("cancelled", isDeadline ? late : `cannot ${what}: it was cancelled`, { cause: reason });
+    const { reason } = caller;
+    const given = reason instanceof Error && !(reason instanceof DOMException) ? reason : undefined;
+    return new AppError("cancelled", `cannot ${what}: it was cancelled`, { cause: given });
   }
   if (deadline.aborted) return new AppError("timeout", late);
   return new AppError("unavailable", `cannot ${what}: ${errorText(cause)}`, { cause });
