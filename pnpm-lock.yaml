@@ -49,6 +49,15 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/apiserver-proxy:
+    dependencies:
+      '@k8sd/lib':
+        specifier: workspace:*
+        version: link:../lib
+      pino:
+        specifier: 10.4.0
+        version: 10.4.0
+
   packages/cli:
     dependencies:
       '@hono/node-server':
@@ -118,6 +127,9 @@ importers:
       '@k8sd/api-types':
         specifier: workspace:*
         version: link:../api-types
+      '@k8sd/apiserver-proxy':
+        specifier: workspace:*
+        version: link:../apiserver-proxy
       '@k8sd/datastore':
         specifier: workspace:*
         version: link:../datastore
@@ -194,6 +206,21 @@ importers:
       pino:
         specifier: 10.4.0
         version: 10.4.0
+
+  packaging:
+    dependencies:
+      '@k8sd/k8sd':
+        specifier: workspace:*
+        version: link:../packages/k8sd
+      '@k8sd/lib':
+        specifier: workspace:*
+        version: link:../packages/lib
+      execa:
+        specifier: 10.2.1
+        version: 10.2.1
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
 
   test:
     dependencies:

@@ -1,4 +1,4 @@
-packages: ["packages/*", "test"]
+packages: ["packages/*", "packaging", "test"]
 nodeVersion: 24.21.0 # engines are checked against the Node this repository brings, not the one that started the install
 engineStrict: true
 allowBuilds: # nothing here needs an install script

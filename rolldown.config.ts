@@ -55,7 +55,9 @@ export const commandLine = (input: string, dir: string) => ({
   resolve: {
     ...resolve,
     // commander loads it for subcommands in separate programs. The CLI has none, and loading takes a tenth of the time.
-    alias: { "node:child_process": fileURLToPath(new URL("packages/cli/src/no-child-process.ts", import.meta.url)) },
+    alias: {
+      "node:child_process": fileURLToPath(new URL("packages/cli/src/terminal/no-child-process.ts", import.meta.url)),
+    },
   },
   plugins: [dashboardPage],
   output: {
@@ -71,6 +73,6 @@ export default defineConfig([
   commandLine("packages/cli/src/main.ts", "packages/cli/dist/k8s"),
   inParts("k8sd", "packages/k8sd/src/main.ts", "packages/k8sd/dist/k8sd"),
   inParts("k8s-datastore", "packages/datastore/src/main.ts", "packages/datastore/dist/k8s-datastore"),
-  program("packages/k8sd/src/apiserver-proxy/main.ts", "packages/k8sd/dist/k8s-apiserver-proxy.js"),
-  program("test/kubernetes/download-releases.ts", "dist/download.js"),
+  program("packages/apiserver-proxy/src/main.ts", "packages/apiserver-proxy/dist/k8s-apiserver-proxy.js"),
+  program("packaging/upstream/download-releases.ts", "dist/download.js"),
 ]);

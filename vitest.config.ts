@@ -34,7 +34,7 @@ export default defineConfig({
         ...shared,
         test: {
           name: "integration",
-          include: ["packages/*/test/integration/**/*.test.ts"],
+          include: ["packages/*/test/integration/**/*.test.ts", "packaging/test/{install,snap}/**/*.test.ts"],
           testTimeout: hangMs,
           hookTimeout: hangMs,
           expect: expectOptions,
@@ -47,7 +47,7 @@ export default defineConfig({
           name: "scenario",
           include: [
             "test/hosts/**/*.test.ts",
-            "test/kubernetes/**/*.test.ts",
+            "packaging/test/upstream/**/*.test.ts",
             "packages/*/test/proofs/**/*.test.ts",
             "test/scenarios/**/*.test.ts",
           ],

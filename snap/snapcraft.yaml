@@ -100,7 +100,7 @@ apps:
     restart-delay: 3s
 
 parts:
-  # Builds the programs of this repository and gets the upstream programs of snap/components.yaml. Test hosts use the same
+  # Builds the programs of this repository and gets the upstream programs of packaging/upstream/components.yaml. Test hosts use the same
   # tree.
   k8sd:
     plugin: nil
@@ -111,10 +111,10 @@ parts:
       craftctl set version="$(sed -n 's/^  *"version": "\(.*\)",$/\1/p' packages/k8sd/package.json)"
       npx -y pnpm@12.21.0 install --frozen-lockfile
       npx -y pnpm@12.21.0 build
-      components="$(node_modules/.bin/node -C source test/kubernetes/main.ts | tail -n 1)"
-      node_modules/.bin/node -C source snap/stage.ts --components "$components" --out "$CRAFT_PART_BUILD/tree"
+      components="$(node_modules/.bin/node -C source packaging/upstream/main.ts | tail -n 1)"
+      node_modules/.bin/node -C source packaging/stage/stage.ts --components "$components" --out "$CRAFT_PART_BUILD/tree"
       cp -a "$CRAFT_PART_BUILD/tree/." "$CRAFT_PART_INSTALL/"
-      cp install/install.sh snap/install-snap.sh "$CRAFT_PART_INSTALL/"
+      cp packaging/archive/install.sh snap/install-snap.sh "$CRAFT_PART_INSTALL/"
       version="$(craftctl get version)"
       printf 'version=%s\nrevision=%s\nmachine=%s\n' "$version" "$version-$(date +%s)" "$(uname -m)" >"$CRAFT_PART_INSTALL/release"
 

@@ -3,7 +3,7 @@ import { kubectl } from "./expect-node.ts";
 import type { Host } from "./hosts/types.ts";
 import { meshOf } from "./mesh.ts";
 import { callDaemon } from "./node.ts";
-import { etcdMemberList } from "./scenarios/join/nodes.ts";
+import { etcdMemberList } from "./scenarios/membership/join/nodes.ts";
 
 export interface AgreementOptions {
   /** Members whose hosts are not reachable, with their roles. */

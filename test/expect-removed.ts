@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { parseKubeconfig } from "@k8sd/k8sd/kube/kubeconfig.ts";
+import { parseKubeconfig } from "@k8sd/k8sd/core/kube/kubeconfig.ts";
 import { expect, vi } from "vitest";
 import { daemonState, k8s } from "./expect-node.ts";
 import { scanHost } from "./hosts/scan.ts";

@@ -1,9 +1,9 @@
 import { mkdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import { type FeatureImage, featureImages } from "@k8sd/k8sd/features/images.ts";
+import { type FeatureImage, featureImages } from "@k8sd/k8sd/core/components/feature-images.ts";
 import { execa } from "execa";
-import { stageSnap } from "../snap/stage.ts";
-import { type Components, ensureComponents } from "./kubernetes/ensure-components.ts";
+import { stageSnap } from "../packaging/stage/stage.ts";
+import { type Components, ensureComponents } from "../packaging/upstream/ensure-components.ts";
 
 export interface StageOptions {
   /** False to build only the programs of this repository, which takes a few seconds. */

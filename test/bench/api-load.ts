@@ -1,6 +1,6 @@
 import { Agent, type RequestOptions, request } from "node:http";
 import { request as requestTls, Agent as TlsAgent } from "node:https";
-import { loadNodeKey } from "@k8sd/k8sd/node/key.ts";
+import { loadNodeKey } from "@k8sd/k8sd/core/node/key.ts";
 import { daemonSocket } from "../node.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { runCommand } from "../kubernetes/run-command.ts";
+import { runCommand } from "../../packaging/upstream/run-command.ts";
 import type { DatastorePrograms } from "./datastore-programs.ts";
 import type { System } from "./datastore-systems.ts";
 
@@ -16,7 +16,7 @@ export interface Load {
   get(system: System, clients: number): Promise<Rate>;
   /** Reads 500 keys, with etcd's benchmark tool. */
   list(system: System, clients: number): Promise<Rate>;
-  /** Creates keys in transactions like kube-apiserver, with the client in test/kubernetes/go-load. */
+  /** Creates keys in transactions like kube-apiserver, with the client in packaging/upstream/modules/go-load. */
   create(system: System, clients: number): Promise<Rate>;
   mix(system: System): Promise<Rate>;
   watch(system: System): Promise<Rate>;

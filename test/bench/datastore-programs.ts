@@ -1,15 +1,15 @@
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { cacheDirectory, cacheKey, createCache } from "../kubernetes/cache.ts";
-import { ensureComponents } from "../kubernetes/ensure-components.ts";
-import { runCommand } from "../kubernetes/run-command.ts";
+import { cacheDirectory, cacheKey, createCache } from "../../packaging/upstream/cache.ts";
+import { ensureComponents } from "../../packaging/upstream/ensure-components.ts";
+import { runCommand } from "../../packaging/upstream/run-command.ts";
 
 export interface DatastorePrograms {
   readonly etcd: string;
   readonly kine: string;
   /** etcd's benchmark tool. */
   readonly benchmark: string;
-  /** Client for other loads; see test/kubernetes/go-load. */
+  /** Client for other loads; see packaging/upstream/modules/go-load. */
   readonly load: string;
 }
 
@@ -20,7 +20,7 @@ interface GoTool {
   readonly cgo: "0" | "1";
 }
 
-const modules = join(import.meta.dirname, "..", "kubernetes");
+const modules = join(import.meta.dirname, "../../packaging/upstream/modules");
 const tools = {
   /** With SQLite in C, like the releases of kine. */
   kine: { name: "kine", directory: "go-kine", target: "github.com/k3s-io/kine", cgo: "1" },

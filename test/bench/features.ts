@@ -1,12 +1,12 @@
 import { join } from "node:path";
+import { webImage } from "../../packaging/upstream/images/names.ts";
 import { becomesReady, bootstrap, k8s, kubectl } from "../expect-node.ts";
 import { killGroup } from "../hosts/exec.ts";
 import { connectNetworks } from "../hosts/network.ts";
 import type { Host } from "../hosts/types.ts";
-import { webImage } from "../kubernetes/images/names.ts";
 import { createNode, createNodeNetwork } from "../node.ts";
-import { joins, joinToken } from "../scenarios/join/nodes.ts";
-import { fieldOf, startPod } from "../scenarios/join/pods.ts";
+import { joins, joinToken } from "../scenarios/membership/join/nodes.ts";
+import { fieldOf, startPod } from "../scenarios/membership/join/pods.ts";
 import { allImages, stage } from "../stage.ts";
 import { type Figure, figure } from "./result.ts";
 

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import type { Mesh } from "@k8sd/k8sd/mesh/mesh.ts";
+import type { Mesh } from "@k8sd/k8sd/core/mesh/mesh.ts";
 import { until } from "../hosts/until.ts";
 import { type Figure, figure } from "./result.ts";
 
@@ -38,9 +38,9 @@ interface Measured {
 
 async function measure(): Promise<Measured> {
   const bareMiB = residentMiB();
-  const { createMesh } = await import("@k8sd/k8sd/mesh/mesh.ts");
-  const { meshIdentity } = await import("@k8sd/k8sd/mesh/identity.ts");
-  const { createNodeKey } = await import("@k8sd/k8sd/node/key.ts");
+  const { createMesh } = await import("@k8sd/k8sd/core/mesh/mesh.ts");
+  const { meshIdentity } = await import("@k8sd/k8sd/core/mesh/identity.ts");
+  const { createNodeKey } = await import("@k8sd/k8sd/core/node/key.ts");
   const start = async (index: number) => {
     const id = randomUUID();
     const nodeKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;

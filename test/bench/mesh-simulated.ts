@@ -1,5 +1,5 @@
-import type { LivenessChange } from "@k8sd/k8sd/mesh/detector.ts";
-import type { Head } from "@k8sd/k8sd/mesh/types.ts";
+import type { LivenessChange } from "@k8sd/k8sd/core/mesh/detector.ts";
+import type { Head } from "@k8sd/k8sd/core/mesh/types.ts";
 import { createWorld, type Node, type World } from "../sim/world.ts";
 
 export interface Detection {

@@ -1,10 +1,10 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { completePki, type PkiOptions } from "@k8sd/k8sd/pki/create-missing-certificates.ts";
-import { createCsr } from "@k8sd/k8sd/pki/csr.ts";
-import { generateKey } from "@k8sd/k8sd/pki/keys.ts";
-import { altNames } from "@k8sd/k8sd/pki/name-encoding.ts";
-import type { NodeIdentity } from "@k8sd/k8sd/pki/node-identity.ts";
-import { signRequest } from "@k8sd/k8sd/pki/sign-request.ts";
+import { completePki, type PkiOptions } from "@k8sd/k8sd/core/pki/create-missing-certificates.ts";
+import { createCsr } from "@k8sd/k8sd/core/pki/csr.ts";
+import { generateKey } from "@k8sd/k8sd/core/pki/keys.ts";
+import { altNames } from "@k8sd/k8sd/core/pki/name-encoding.ts";
+import type { NodeIdentity } from "@k8sd/k8sd/core/pki/node-identity.ts";
+import { signRequest } from "@k8sd/k8sd/core/pki/sign-request.ts";
 import { execa } from "execa";
 import { type Figure, figure, median } from "./result.ts";
 

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { createKubeClient } from "@k8sd/k8sd/kube/kube-client.ts";
-import { configMaps } from "@k8sd/k8sd/kube/resources.ts";
+import { createKubeClient } from "@k8sd/k8sd/core/kube/kube-client.ts";
+import { configMaps } from "@k8sd/k8sd/core/kube/resources.ts";
 
 /**
  * Runs in a test host. Creates, changes and deletes objects, and checks every second whether kube-apiserver is ready. Prints

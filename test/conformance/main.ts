@@ -1,8 +1,8 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { conformanceTests, conformanceTools } from "../../packaging/upstream/conformance-image.ts";
+import { ensureComponents } from "../../packaging/upstream/ensure-components.ts";
 import { hostsUnavailable } from "../hosts/available.ts";
-import { conformanceTests, conformanceTools } from "../kubernetes/conformance-image.ts";
-import { ensureComponents } from "../kubernetes/ensure-components.ts";
 import { phase } from "../run/phase.ts";
 import { conclude, noTests, type Result } from "../run/result.ts";
 import { type Staged, stage } from "../stage.ts";

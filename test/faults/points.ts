@@ -1,6 +1,6 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { BoundaryMoment } from "@k8sd/k8sd/operations/fault-points.ts";
+import type { BoundaryMoment } from "@k8sd/k8sd/core/operations/fault-points.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import type { Host } from "../hosts/types.ts";
 

@@ -1,4 +1,4 @@
-import type { BoundaryMoment } from "@k8sd/k8sd/operations/fault-points.ts";
+import type { BoundaryMoment } from "@k8sd/k8sd/core/operations/fault-points.ts";
 import type { Host } from "../hosts/types.ts";
 import { waitForDaemon } from "../node.ts";
 import type { FaultPoints } from "./points.ts";

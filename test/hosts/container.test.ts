@@ -7,7 +7,8 @@ import { findTestComponents } from "./test-layer.ts";
 
 const components = findTestComponents();
 const reason =
-  hostsUnavailable() ?? (components === undefined ? "no components; get them with test/kubernetes/main.ts" : undefined);
+  hostsUnavailable() ??
+  (components === undefined ? "no components; get them with packaging/upstream/main.ts" : undefined);
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)("host with containerd", () => {

@@ -6,7 +6,7 @@ import { findTestLayer } from "./test-layer.ts";
 
 const layer = findTestLayer();
 const reason =
-  hostsUnavailable() ?? (layer === undefined ? "no host layer; get it with test/kubernetes/main.ts" : undefined);
+  hostsUnavailable() ?? (layer === undefined ? "no host layer; get it with packaging/upstream/main.ts" : undefined);
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)("scanHost", () => {

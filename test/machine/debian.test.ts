@@ -1,12 +1,12 @@
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { packageRelease } from "../../install/package.ts";
+import { packageRelease } from "../../packaging/archive/package.ts";
 import { becomesReady, bootstrap } from "../expect-node.ts";
 import { hostsUnavailable } from "../hosts/available.ts";
 import { scanHost, takeSnapshot } from "../hosts/scan.ts";
 import { createNodeNetwork } from "../node.ts";
-import { ofApt, servesPage, startWeb } from "../scenarios/install/install-host.ts";
+import { ofApt, servesPage, startWeb } from "../scenarios/packaging/install-host.ts";
 import { stagedForTests } from "../stage.ts";
 import { prepareMachines } from "./staged-machines.ts";
 

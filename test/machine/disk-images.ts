@@ -1,8 +1,8 @@
 import { chmod, copyFile, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { cacheKey } from "../kubernetes/cache.ts";
-import { type Command, runCommand } from "../kubernetes/run-command.ts";
-import { createDebian, sourcesFile } from "../kubernetes/sources/debian.ts";
+import { cacheKey } from "../../packaging/upstream/cache.ts";
+import { type Command, runCommand } from "../../packaging/upstream/run-command.ts";
+import { createDebian, sourcesFile } from "../../packaging/upstream/sources/debian.ts";
 import type { Kernel, KernelContext } from "./kernel.ts";
 
 export interface RootImage {

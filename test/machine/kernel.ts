@@ -2,10 +2,10 @@ import { mkdir, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { type Cache, cacheKey } from "../kubernetes/cache.ts";
-import type { DebianArchive } from "../kubernetes/manifest.ts";
-import { runCommand } from "../kubernetes/run-command.ts";
-import { createDebian } from "../kubernetes/sources/debian.ts";
+import { type Cache, cacheKey } from "../../packaging/upstream/cache.ts";
+import type { DebianArchive } from "../../packaging/upstream/manifest.ts";
+import { runCommand } from "../../packaging/upstream/run-command.ts";
+import { createDebian } from "../../packaging/upstream/sources/debian.ts";
 
 export interface KernelContext {
   readonly cache: Cache;

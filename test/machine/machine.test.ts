@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { stringify } from "yaml";
+import { webImage } from "../../packaging/upstream/images/names.ts";
 import { becomesReady, bootstrap, k8s, kubectl, statusText } from "../expect-node.ts";
 import { hostsUnavailable } from "../hosts/available.ts";
 import type { Network } from "../hosts/network.ts";
-import { webImage } from "../kubernetes/images/names.ts";
 import { createNodeNetwork } from "../node.ts";
 import { stagedForTests } from "../stage.ts";
 import type { Machine } from "./machine.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
+import { cacheDirectory, createCache } from "../../packaging/upstream/cache.ts";
+import { readManifest } from "../../packaging/upstream/manifest.ts";
 import type { Network } from "../hosts/network.ts";
-import { cacheDirectory, createCache } from "../kubernetes/cache.ts";
-import { readManifest } from "../kubernetes/manifest.ts";
 import { installDaemon } from "../node.ts";
 import type { Staged } from "../stage.ts";
 import { makeDrive, obtainRootImage } from "./disk-images.ts";
@@ -21,7 +21,7 @@ const goSettings = "GOMAXPROCS=1 GODEBUG=asyncpreemptoff=1";
 /** Prepares the kernel, Debian and the staged tree. */
 export async function prepareMachines(staged: Staged, network: Network, signal: AbortSignal) {
   const report = (line: string): void => console.error(line);
-  const manifest = await readManifest(join(import.meta.dirname, "../../snap/components.yaml"));
+  const manifest = await readManifest(join(import.meta.dirname, "../../packaging/upstream/components.yaml"));
   const cache = createCache({ directory: cacheDirectory(process.env), signal, report });
   const context = { cache, archive: manifest.debian, signal, report };
   const kernel = await obtainKernel(context);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Authority } from "@k8sd/k8sd/mesh/signed-heads.ts";
-import type { Head, NodeId } from "@k8sd/k8sd/mesh/types.ts";
+import type { Authority } from "@k8sd/k8sd/core/mesh/signed-heads.ts";
+import type { Head, NodeId } from "@k8sd/k8sd/core/mesh/types.ts";
 
 interface Signer {
   readonly id: NodeId;

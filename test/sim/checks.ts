@@ -1,5 +1,5 @@
-import type { LedgerRevision } from "@k8sd/k8sd/mesh/replica.ts";
-import { type Head, isNewer } from "@k8sd/k8sd/mesh/types.ts";
+import type { LedgerRevision } from "@k8sd/k8sd/core/mesh/replica.ts";
+import { type Head, isNewer } from "@k8sd/k8sd/core/mesh/types.ts";
 import type { Node, Observer, World } from "./world.ts";
 
 export interface Checks extends Observer {

@@ -1,4 +1,4 @@
-import type { Random } from "@k8sd/k8sd/mesh/types.ts";
+import type { Random } from "@k8sd/k8sd/core/mesh/types.ts";
 import { seededRandom } from "../../packages/lib/test/support/random.ts";
 
 export interface Dice extends Random {

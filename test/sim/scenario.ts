@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { encode } from "@k8sd/k8sd/mesh/codec.ts";
-import type { LedgerEntry } from "@k8sd/k8sd/mesh/messages.ts";
-import type { LedgerRevision } from "@k8sd/k8sd/mesh/replica.ts";
+import { encode } from "@k8sd/k8sd/core/mesh/codec.ts";
+import type { LedgerEntry } from "@k8sd/k8sd/core/mesh/messages.ts";
+import type { LedgerRevision } from "@k8sd/k8sd/core/mesh/replica.ts";
 import { createChecks } from "./checks.ts";
 import { createDice, type Dice } from "./random.ts";
 import { createWorld, type Mutation, type Node, type World } from "./world.ts";

@@ -1,10 +1,10 @@
-import { decode, encode } from "@k8sd/k8sd/mesh/codec.ts";
-import { type Core, createCore } from "@k8sd/k8sd/mesh/core.ts";
-import type { LivenessChange } from "@k8sd/k8sd/mesh/detector.ts";
-import { detectorDefaults } from "@k8sd/k8sd/mesh/detector-options.ts";
-import { replicaDefaults } from "@k8sd/k8sd/mesh/replica.ts";
-import type { Head, MeshClock, NodeId } from "@k8sd/k8sd/mesh/types.ts";
-import { memoryStore } from "../../packages/k8sd/test/integration/mesh/memory-stores.ts";
+import { decode, encode } from "@k8sd/k8sd/core/mesh/codec.ts";
+import { type Core, createCore } from "@k8sd/k8sd/core/mesh/core.ts";
+import type { LivenessChange } from "@k8sd/k8sd/core/mesh/detector.ts";
+import { detectorDefaults } from "@k8sd/k8sd/core/mesh/detector-options.ts";
+import { replicaDefaults } from "@k8sd/k8sd/core/mesh/replica.ts";
+import type { Head, MeshClock, NodeId } from "@k8sd/k8sd/core/mesh/types.ts";
+import { memoryStore } from "../../packages/k8sd/test/integration/core/mesh/memory-stores.ts";
 import { simulatedAuthority } from "./authority.ts";
 import { createEvents, type Events } from "./events.ts";
 import { createDice, type Dice } from "./random.ts";

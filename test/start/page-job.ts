@@ -1,8 +1,8 @@
 import { stringify } from "yaml";
+import { webImage } from "../../packaging/upstream/images/names.ts";
 import { kubectl } from "../expect-node.ts";
 import type { Host } from "../hosts/types.ts";
 import { until } from "../hosts/until.ts";
-import { webImage } from "../kubernetes/images/names.ts";
 
 const name = "page";
 const hostName = "page.test";

@@ -1,10 +1,10 @@
 import { Command, CommanderError, Option } from "commander";
-import { CliError, messageOf } from "./cli-error.ts";
 import { commandGroups } from "./commands.ts";
-import type { CliDeps } from "./deps.ts";
-import { resolveBooleanFlags } from "./go-flags.ts";
 import { helpText } from "./help-text.ts";
-import { prepareCommand, usageError } from "./usage.ts";
+import { resolveBooleanFlags } from "./input/go-flags.ts";
+import { CliError, messageOf } from "./terminal/cli-error.ts";
+import type { CliDeps } from "./terminal/deps.ts";
+import { prepareCommand, usageError } from "./terminal/usage.ts";
 
 /** Commands whose arguments belong to another program. */
 const passthroughNames: ReadonlySet<string> = new Set(["kubectl", "helm"]);

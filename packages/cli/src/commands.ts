@@ -43,7 +43,7 @@ import { capiCommand } from "./commands/x-capi.ts";
 import { shimPidsCommand } from "./commands/x-print-shim-pids.ts";
 import { snapdConfigCommand } from "./commands/x-snapd-config.ts";
 import { waitForCommand } from "./commands/x-wait-for.ts";
-import type { CliDeps } from "./deps.ts";
+import type { CliDeps } from "./terminal/deps.ts";
 
 interface CommandGroup {
   readonly title: string;

@@ -8,43 +8,43 @@ if (major < 24) {
   process.exit(1);
 }
 
-const { snapshotWorker } = await import("./lifecycle/snapshot/worker-argv.ts");
+const { snapshotWorker } = await import("./subsystems/backup/worker-argv.ts");
 if (process.argv[2] === snapshotWorker) {
-  const { runWorker } = await import("./lifecycle/snapshot/worker.ts");
+  const { runWorker } = await import("./subsystems/backup/worker.ts");
   process.exit(await runWorker());
 }
 
 if (process.argv[2] === "x-cleanup") {
-  const { runCleanup } = await import("./lifecycle/cleanup/command.ts");
+  const { runCleanup } = await import("./subsystems/cleanup/command.ts");
   process.exit(await runCleanup(process.argv.slice(3), process.env));
 }
 
 if (process.argv[2] === "x-print-shim-pids") {
-  const { runPrintShims } = await import("./lifecycle/cleanup/command.ts");
+  const { runPrintShims } = await import("./subsystems/cleanup/command.ts");
   process.exit(await runPrintShims(process.argv.slice(3), process.env));
 }
 
 if (process.argv[2] === "x-inspect") {
-  const { runInspect } = await import("./lifecycle/inspect/command.ts");
+  const { runInspect } = await import("./subsystems/status/inspect/command.ts");
   process.exit(await runInspect(process.argv.slice(3), process.env));
 }
 
 if (process.argv[2] === "x-version") {
   const [{ runVersion }, { version }] = await Promise.all([
-    import("./host/installed-versions.ts"),
-    import("./version.ts"),
+    import("./core/host/installed-versions.ts"),
+    import("./core/version.ts"),
   ]);
   process.exit(await runVersion(version, process.env));
 }
 
 if (process.argv[2] === "x-check") {
-  const { runCheck } = await import("./lifecycle/bootstrap/check-command.ts");
+  const { runCheck } = await import("./subsystems/membership/bootstrap/check-command.ts");
   process.exit(await runCheck(process.argv.slice(3), process.env));
 }
 
-const { parseDaemonOptions } = await import("./options.ts");
+const { parseDaemonOptions } = await import("./daemon/options.ts");
 const { createLogger } = await import("@k8sd/lib/log.ts");
-const { runDaemon } = await import("./daemon.ts");
+const { runDaemon } = await import("./daemon/daemon.ts");
 const { errorReport } = await import("@k8sd/lib/app-error.ts");
 
 const stop = new AbortController();

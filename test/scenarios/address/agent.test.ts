@@ -6,7 +6,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { callDaemon, createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { etcdctl, put, read } from "../recover/three.ts";
+import { etcdctl, put, read } from "../recovery/three.ts";
 import { addAddress, addressFromBoot, dropAddress, otherAddress } from "./addresses.ts";
 
 const reason = hostsUnavailable();

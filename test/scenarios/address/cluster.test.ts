@@ -5,8 +5,8 @@ import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
 import { callDaemon, createNode, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { etcdMembers, joins, joinToken } from "../join/nodes.ts";
-import { createThree, epochOf, etcdctl, put, read, type Three } from "../recover/three.ts";
+import { etcdMembers, joins, joinToken } from "../membership/join/nodes.ts";
+import { createThree, epochOf, etcdctl, put, read, type Three } from "../recovery/three.ts";
 import { addAddress, addressFromBoot, dropAddress, otherAddress } from "./addresses.ts";
 
 const reason = hostsUnavailable();

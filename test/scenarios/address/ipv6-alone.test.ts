@@ -3,7 +3,7 @@ import { becomesReady, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { fetches, fieldOf, startPod } from "../join/pods.ts";
+import { fetches, fieldOf, startPod } from "../membership/join/pods.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { webImage } from "../../../packaging/upstream/images/names.ts";
 import { expectAgreement } from "../../expect-agreement.ts";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
 import { createNode, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { addAddress, addressFromBoot, dropAddress, otherAddress } from "./addresses.ts";

@@ -5,7 +5,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
-import { joinToken } from "../join/nodes.ts";
+import { joinToken } from "../membership/join/nodes.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
+import { webImage } from "../../../packaging/upstream/images/names.ts";
 import { becomesReady, k8s, kubectl } from "../../expect-node.ts";
 import { expectRemoved } from "../../expect-removed.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 

@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
+import { obtainPackages } from "../../../packaging/upstream/obtain-packages.ts";
 import { kubectl } from "../../expect-node.ts";
 import { describe, succeeded } from "../../hosts/exec.ts";
 import type { Host } from "../../hosts/types.ts";
-import { obtainPackages } from "../../kubernetes/obtain-packages.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
 
 /** Ceph with the libraries that a machine with Python and systemd may lack. */

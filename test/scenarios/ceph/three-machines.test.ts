@@ -8,7 +8,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { commandsOf } from "../commands-of.ts";
 import { ledgerSet } from "../features/workloads.ts";
-import { fieldOf } from "../join/pods.ts";
+import { fieldOf } from "../membership/join/pods.ts";
 import { mountVolume, readDriverSettings, runCeph, stagedWithCeph, startCeph } from "./ceph-host.ts";
 
 const reason = hostsUnavailable();

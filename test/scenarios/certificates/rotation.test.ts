@@ -7,8 +7,8 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { etcdConfig, joins, joinToken } from "../join/nodes.ts";
-import { startPod } from "../join/pods.ts";
+import { etcdConfig, joins, joinToken } from "../membership/join/nodes.ts";
+import { startPod } from "../membership/join/pods.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);

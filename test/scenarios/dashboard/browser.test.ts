@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { createAuthority, issueFrom } from "@k8sd/k8sd/pki/certificate.ts";
-import { generateKey, privateKeyPem, publicKeyOf } from "@k8sd/k8sd/pki/keys.ts";
-import { noNames } from "@k8sd/k8sd/pki/name-encoding.ts";
+import { createAuthority, issueFrom } from "@k8sd/k8sd/core/pki/certificate.ts";
+import { generateKey, privateKeyPem, publicKeyOf } from "@k8sd/k8sd/core/pki/keys.ts";
+import { noNames } from "@k8sd/k8sd/core/pki/name-encoding.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { bootstrap, k8s } from "../../expect-node.ts";
@@ -13,7 +13,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { joins, joinToken } from "../join/nodes.ts";
+import { joins, joinToken } from "../membership/join/nodes.ts";
 import { startChromium } from "./chromium.ts";
 
 const reason = hostsUnavailable();

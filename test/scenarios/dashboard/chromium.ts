@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Browser, chromium } from "playwright-core";
-import { obtainPackages } from "../../kubernetes/obtain-packages.ts";
+import { obtainPackages } from "../../../packaging/upstream/obtain-packages.ts";
 
 /** Chromium with all of its libraries except the C library, and fonts, so that pictures look the same on all machines. */
 const wish = {

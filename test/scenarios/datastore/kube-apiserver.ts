@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { vi } from "vitest";
 import { freePort } from "../../../packages/datastore/test/support/free-ports.ts";
 
-import { ensureComponents } from "../../kubernetes/ensure-components.ts";
+import { ensureComponents } from "../../../packaging/upstream/ensure-components.ts";
 import { createKubeApi, type KubeApi } from "./kube-api.ts";
 
 export interface KubeApiserver extends AsyncDisposable {

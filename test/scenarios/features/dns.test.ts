@@ -5,7 +5,7 @@ import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { startPod } from "../join/pods.ts";
+import { startPod } from "../membership/join/pods.ts";
 import { startNameServer } from "./name-server.ts";
 
 const reason = hostsUnavailable();

@@ -6,7 +6,7 @@ import { createNetwork, type Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { fieldOf } from "../join/pods.ts";
+import { fieldOf } from "../membership/join/pods.ts";
 import { apply, featureMessages, leavesNothing, reads, routes, webServer } from "./visitor.ts";
 
 const reason = hostsUnavailable();

@@ -5,7 +5,7 @@ import { createHost } from "../../hosts/host.ts";
 import { createNetwork } from "../../hosts/network.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { fieldOf } from "../join/pods.ts";
+import { fieldOf } from "../membership/join/pods.ts";
 import { apply, reads, webServer } from "./visitor.ts";
 
 const reason = hostsUnavailable();

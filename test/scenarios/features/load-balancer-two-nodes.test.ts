@@ -6,7 +6,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { joins, joinToken } from "../join/nodes.ts";
+import { joins, joinToken } from "../membership/join/nodes.ts";
 import { apply, featureMessages, reads, webServer } from "./visitor.ts";
 
 const reason = hostsUnavailable();

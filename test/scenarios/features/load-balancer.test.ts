@@ -9,7 +9,7 @@ import { createNetwork, type Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { fieldOf } from "../join/pods.ts";
+import { fieldOf } from "../membership/join/pods.ts";
 import { apply, featureMessages, leavesNothing, reads, webServer } from "./visitor.ts";
 
 const reason = hostsUnavailable();

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { stringify } from "yaml";
+import { webImage } from "../../../packaging/upstream/images/names.ts";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { ledgerSet } from "./workloads.ts";

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
+import { webImage } from "../../../packaging/upstream/images/names.ts";
 import { k8s, kubectl } from "../../expect-node.ts";
 import type { Host } from "../../hosts/types.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
 
 /** A page that tells the name that was asked for, and from where the visitor came. */
 const page = `#!/bin/sh

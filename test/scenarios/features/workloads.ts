@@ -1,4 +1,4 @@
-import { webImage } from "../../kubernetes/images/names.ts";
+import { webImage } from "../../../packaging/upstream/images/names.ts";
 
 /** The Pods of a workload, which run a script. */
 function podsOf(app: string, script: string, container: object) {

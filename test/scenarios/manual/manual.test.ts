@@ -2,14 +2,14 @@ import { copyFile, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { packageRelease } from "../../../install/package.ts";
+import { packageRelease } from "../../../packaging/archive/package.ts";
 import { kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
-import { giveImages, packageMs, servesPage, startWeb } from "../install/install-host.ts";
+import { giveImages, packageMs, servesPage, startWeb } from "../packaging/install-host.ts";
 import { stageRelease } from "../upgrade/release-host.ts";
 import { createServer, type } from "./reader.ts";
 

@@ -9,7 +9,7 @@ import { meshOf, peersOf } from "../../mesh.ts";
 import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { addAddress, dropAddress, otherAddress } from "../address/addresses.ts";
-import { etcdConfig, joins, joinToken } from "../join/nodes.ts";
+import { etcdConfig, joins, joinToken } from "../membership/join/nodes.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);

@@ -8,8 +8,8 @@ import type { Host } from "../../hosts/types.ts";
 import { callDaemon, createNode, createNodeNetwork } from "../../node.ts";
 import { knownOf, releasedFile } from "../../released/known.ts";
 import { stagedForTests } from "../../stage.ts";
-import { members } from "../join/nodes.ts";
-import { epochOf, etcdctl } from "../recover/three.ts";
+import { members } from "../membership/join/nodes.ts";
+import { epochOf, etcdctl } from "../recovery/three.ts";
 import { expectSameNode, openNode } from "./open.ts";
 
 const reason = hostsUnavailable();

@@ -7,7 +7,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { type Known, knownOf } from "../../released/known.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
-import { joins } from "../join/nodes.ts";
+import { joins } from "../membership/join/nodes.ts";
 import { expectSameNode, openNode } from "./open.ts";
 
 const reason = hostsUnavailable();

@@ -9,8 +9,8 @@ import { until } from "../../hosts/until.ts";
 import { callDaemon, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { knownOf } from "../../released/known.ts";
 import { stagedForTests } from "../../stage.ts";
-import { argumentsOf, changedSince, processes } from "../configure/services.ts";
-import { startPod } from "../join/pods.ts";
+import { argumentsOf, changedSince, processes } from "../configuration/services.ts";
+import { startPod } from "../membership/join/pods.ts";
 import { expectSameNode, openServices, startDaemon } from "./open.ts";
 
 const reason = hostsUnavailable();

@@ -5,7 +5,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { etcdConfig, joins, joinToken } from "../join/nodes.ts";
+import { etcdConfig, joins, joinToken } from "../membership/join/nodes.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);

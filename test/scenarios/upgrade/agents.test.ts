@@ -6,7 +6,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
-import { joins, joinToken } from "../join/nodes.ts";
+import { joins, joinToken } from "../membership/join/nodes.ts";
 import { createReleaseHost, releaseOf, stageRelease } from "./release-host.ts";
 
 const reason = hostsUnavailable();

@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { readManifest } from "../../../packaging/upstream/manifest.ts";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
-import { readManifest } from "../../kubernetes/manifest.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
-import { joins, joinToken } from "../join/nodes.ts";
-import { startPod } from "../join/pods.ts";
+import { joins, joinToken } from "../membership/join/nodes.ts";
+import { startPod } from "../membership/join/pods.ts";
 import { createReleaseHost, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
 
 const reason = hostsUnavailable();
@@ -34,7 +34,7 @@ describe.skipIf(reason !== undefined)(
     const kubelets = () => list("nodes", "nodeInfo.kubeletVersion");
     const runningContainers = () => list("pods", "containerStatuses[*].containerID");
     async function versionOf(program: string): Promise<string> {
-      const { programs } = await readManifest(join(import.meta.dirname, "../../../snap/components.yaml"));
+      const { programs } = await readManifest(join(import.meta.dirname, "../../../packaging/upstream/components.yaml"));
       return `v${programs.find(({ name }) => name === program)?.version}`;
     }
 

@@ -2,11 +2,11 @@ import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { execa } from "execa";
-import { stageSnap } from "../../../snap/stage.ts";
+import { stageSnap } from "../../../packaging/stage/stage.ts";
+import { ensureComponents } from "../../../packaging/upstream/ensure-components.ts";
 import { createHost } from "../../hosts/host.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
-import { ensureComponents } from "../../kubernetes/ensure-components.ts";
 import { daemonFlagsFile, waitForDaemon } from "../../node.ts";
 import type { Staged } from "../../stage.ts";
 

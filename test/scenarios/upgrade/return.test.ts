@@ -5,7 +5,7 @@ import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
-import { startPod } from "../join/pods.ts";
+import { startPod } from "../membership/join/pods.ts";
 import { createReleaseHost, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
 
 const reason = hostsUnavailable();

@@ -1,9 +1,9 @@
+import { webImage } from "../../../packaging/upstream/images/names.ts";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { until } from "../../hosts/until.ts";
-import { webImage } from "../../kubernetes/images/names.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { etcdConfig, joins, joinToken } from "../join/nodes.ts";
+import { etcdConfig, joins, joinToken } from "../membership/join/nodes.ts";
 import { createReleaseHost, stageEarlierPrograms, stageRelease } from "./release-host.ts";
 
 /** A web server whose disruption budget allows one of three Pods to be missing. */

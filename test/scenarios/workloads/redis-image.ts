@@ -1,12 +1,12 @@
 import { mkdir, readFile, realpath, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { cacheDirectory, cacheKey, createCache } from "../../kubernetes/cache.ts";
-import { makeImage } from "../../kubernetes/images/oci.ts";
-import type { TarEntry } from "../../kubernetes/images/tar.ts";
-import { readManifest } from "../../kubernetes/manifest.ts";
-import { runCommand } from "../../kubernetes/run-command.ts";
-import { createDebian } from "../../kubernetes/sources/debian.ts";
-import { goEnvironment } from "../../kubernetes/sources/go-build.ts";
+import { cacheDirectory, cacheKey, createCache } from "../../../packaging/upstream/cache.ts";
+import { makeImage } from "../../../packaging/upstream/images/oci.ts";
+import type { TarEntry } from "../../../packaging/upstream/images/tar.ts";
+import { readManifest } from "../../../packaging/upstream/manifest.ts";
+import { runCommand } from "../../../packaging/upstream/run-command.ts";
+import { createDebian } from "../../../packaging/upstream/sources/debian.ts";
+import { goEnvironment } from "../../../packaging/upstream/sources/go-build.ts";
 
 const repository = join(import.meta.dirname, "../../..");
 const module = join(repository, "examples/redis-sentinel/image");
@@ -44,7 +44,7 @@ export async function redisImage(): Promise<RedisImage> {
   await cache.obtain("parts", key, async (directory) => {
     report("redis: making the image of Debian's packages and Pebble's Go module");
     await using scratch = await cache.scratch();
-    const manifest = await readManifest(join(repository, "snap/components.yaml"));
+    const manifest = await readManifest(join(repository, "packaging/upstream/components.yaml"));
     const debian = createDebian({ archive: manifest.debian, directory: scratch.path, signal }, { run: runCommand });
     const unpacked = join(scratch.path, "unpacked");
     const { version } = await debian.unpack(wish, unpacked);

@@ -4,7 +4,7 @@ import { becomesReady, bootstrap, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
-import { joins, joinToken } from "../join/nodes.ts";
+import { joins, joinToken } from "../membership/join/nodes.ts";
 import { deployRedis } from "./redis-group.ts";
 
 const reason = hostsUnavailable();

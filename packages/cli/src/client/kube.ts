@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { parseKubeconfig } from "@k8sd/k8sd/kube/kubeconfig.ts";
-import type { KubeObject } from "../ceph.ts";
-import { failing } from "../cli-error.ts";
+import { parseKubeconfig } from "@k8sd/k8sd/core/kube/kubeconfig.ts";
+import type { KubeObject } from "../ceph/ceph.ts";
+import { failing } from "../terminal/cli-error.ts";
 import { readText } from "./transport.ts";
 
 const plurals: Readonly<Record<string, string>> = { StorageClass: "storageclasses" };

@@ -1,10 +1,10 @@
 import type { InvitationRequest, InvitationResponse } from "@k8sd/api-types";
 import { second } from "@k8sd/lib/duration.ts";
 import { type Command, Option } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { countFlag, subcommand, timeoutFlag, usageError } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, subcommand, timeoutFlag, usageError } from "../terminal/usage.ts";
 
 const formats = ["pretty", "short", "token", "token-check", "json", "yaml"] as const;
 const path = "/k8sd/cluster/invitations";

@@ -1,9 +1,9 @@
 import type { AgentApiStatus, AgentCredentials, AgentCredentialsRequest, SetAgentApiRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failed, failing } from "../cli-error.ts";
-import { type CommonOptions, openDaemonSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openDaemonSession, requireRoot } from "../session/daemon-session.ts";
+import { failed, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 const path = "/k8sd/agent-api";
 
@@ -64,8 +64,8 @@ async function readConfig(file: string | undefined, deps: CliDeps): Promise<SetA
   if (file === undefined) return undefined;
   try {
     const [{ documents }, { readConfigFile }] = await Promise.all([
-      import("@k8sd/k8sd/config/user-files.ts"),
-      import("../config-file.ts"),
+      import("@k8sd/k8sd/core/config/user-files.ts"),
+      import("../input/config-file.ts"),
     ]);
     return (await readConfigFile(file, documents.bootstrap, deps)).value;
   } catch (error) {

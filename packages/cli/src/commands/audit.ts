@@ -1,9 +1,9 @@
 import type { AuditResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openDaemonSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { countFlag, outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openDaemonSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly limit: number;

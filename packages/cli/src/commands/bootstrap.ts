@@ -1,11 +1,11 @@
 import type { BootstrapConfig, BootstrapRequest, NodeStatus } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failed, messageOf } from "../cli-error.ts";
 import type { Client } from "../client/client.ts";
-import { atLeastMinimum, type CommonOptions, connect, refuseMember, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import { parseOutputFormat, render } from "../format/output.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { atLeastMinimum, type CommonOptions, connect, refuseMember, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failed, messageOf } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly interactive?: boolean;
@@ -47,7 +47,7 @@ export function bootstrapCommand(deps: CliDeps): Command {
 }
 
 async function checkHost(deps: CliDeps): Promise<void> {
-  const { isMicrok8sInstalled, lxdHint } = await import("../bootstrap-host.ts");
+  const { isMicrok8sInstalled, lxdHint } = await import("../session/bootstrap-host.ts");
   const hint = await lxdHint(deps.root);
   if (hint !== undefined) deps.printError(hint);
   const installed = await isMicrok8sInstalled(deps.root).catch((error: unknown) => {
@@ -67,18 +67,18 @@ async function readConfig(options: Options, deps: CliDeps): Promise<BootstrapCon
     const quoted = JSON.stringify(options.file);
     try {
       const [{ documents }, { readConfigFile }] = await Promise.all([
-        import("@k8sd/k8sd/config/user-files.ts"),
-        import("../config-file.ts"),
+        import("@k8sd/k8sd/core/config/user-files.ts"),
+        import("../input/config-file.ts"),
       ]);
       return (await readConfigFile(options.file, documents.bootstrap, deps)).value;
     } catch (error) {
-      const { ConfigFileError } = await import("../config-file.ts");
+      const { ConfigFileError } = await import("../input/config-file.ts");
       if (error instanceof ConfigFileError && error.parsed)
         throw new CliError(`Bootstrap config verification failed: ${error.message}\n`, { cause: error });
       throw failed(`Failed to read bootstrap configuration from ${quoted}.`, error);
     }
   }
-  const { askForConfig, defaultConfig } = await import("../bootstrap-questions.ts");
+  const { askForConfig, defaultConfig } = await import("../input/bootstrap-questions.ts");
   if (!options.interactive) return defaultConfig();
   return askForConfig(deps.stdin(), deps.printError).catch((error: unknown) => {
     throw failed("Failed to read the answers.", error);
@@ -96,7 +96,7 @@ async function withBaseDirectory(
   if (!isAbsolute(directory)) {
     throw new CliError(`Error: containerd-base-dir must be an absolute path, got ${JSON.stringify(flag)}\n`);
   }
-  const { memoryFilesystem } = await import("../bootstrap-host.ts");
+  const { memoryFilesystem } = await import("../session/bootstrap-host.ts");
   const kind = await memoryFilesystem(directory);
   if (kind !== undefined) {
     deps.printError(
@@ -108,7 +108,7 @@ async function withBaseDirectory(
 
 export async function bootstrap(client: Client, request: BootstrapRequest, deps: CliDeps): Promise<NodeStatus> {
   const { operationDeadline } = await import("../client/client.ts");
-  const { followOperation } = await import("../follow-operation.ts");
+  const { followOperation } = await import("../session/follow-operation.ts");
   // Starts here, so that answering questions does not use up the timeout.
   const signal = operationDeadline(request.timeout);
   try {

@@ -1,9 +1,9 @@
 import type { CertificatesStatusResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, messageOf } from "../cli-error.ts";
-import { type CommonOptions, connect, requireLocalNode } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, connect, requireLocalNode } from "../session/daemon-session.ts";
+import { CliError, messageOf } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 export function certsStatusCommand(deps: CliDeps): Command {
   const command = subcommand("certs-status", "Display the certificates of this node and when they expire", deps);

@@ -1,10 +1,10 @@
 import type { AuthorityRotation, CertificateRequestResponse, RotateAuthoritiesRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import type { SigningRequest } from "../format/signing-requests.ts";
-import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 const path = "/k8sd/certificates/rotation";
 const pollIntervalMs = 1_000;

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { atLeastMinimum, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { atLeastMinimum, requireRoot } from "../session/daemon-session.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 const parts = {
   containers: "Stop this node's containers and unmount their file systems",
@@ -22,7 +22,7 @@ function partCommand(part: string, description: string, deps: CliDeps): Command 
   timeoutFlag(command, "5m");
   return command.action(async ({ timeout }: { readonly timeout: number }) => {
     requireRoot(deps);
-    const { execProgram } = await import("../exec-program.ts");
+    const { execProgram } = await import("../terminal/exec-program.ts");
     const milliseconds = atLeastMinimum(timeout, deps.printError) / 1e6;
     const { stateDir } = command.optsWithGlobals<{ stateDir?: string }>();
     const where = stateDir ? ["--state-dir", stateDir] : [];

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { CliError } from "../cli-error.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand } from "../usage.ts";
+import { CliError } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand } from "../terminal/usage.ts";
 
 /** Flags that the help lists. */
 function longFlags({ options }: Command): readonly string[] {

@@ -1,9 +1,9 @@
-import type { DocumentKind } from "@k8sd/k8sd/config/user-files.ts";
+import type { DocumentKind } from "@k8sd/k8sd/core/config/user-files.ts";
 import type { Command } from "commander";
-import { CliError, failed } from "../cli-error.ts";
-import type { CliDeps } from "../deps.ts";
 import { parseOutputFormat, render } from "../format/output.ts";
-import { outputFlag, subcommand } from "../usage.ts";
+import { CliError, failed } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand } from "../terminal/usage.ts";
 
 interface Options {
   readonly kind?: string;
@@ -33,8 +33,8 @@ export function validateCommand(deps: CliDeps): Command {
     const format = parseOutputFormat(outputFormat);
     const kinds = kind === undefined ? defaultKinds : kindsNamed(kind);
     const [{ checkAsAny }, { checkFile }, { configCheckOutput }] = await Promise.all([
-      import("@k8sd/k8sd/config/user-files.ts"),
-      import("../config-file.ts"),
+      import("@k8sd/k8sd/core/config/user-files.ts"),
+      import("../input/config-file.ts"),
       import("../format/config-check.ts"),
     ]);
     const checked = await checkFile(file, (text) => checkAsAny(kinds, text), deps).catch((error: unknown) => {

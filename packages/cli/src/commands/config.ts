@@ -1,9 +1,9 @@
 import type { KubeconfigResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 import { validateCommand } from "./config-validate.ts";
 
 interface Options extends CommonOptions {

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import type { Ceph, CephPlaces } from "../ceph.ts";
-import { CliError, messageOf } from "../cli-error.ts";
-import { requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import type { Ceph, CephPlaces } from "../ceph/ceph.ts";
+import { requireRoot } from "../session/daemon-session.ts";
+import { CliError, messageOf } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options {
   readonly cephConf?: string;
@@ -35,7 +35,7 @@ export function connectExternalCephCommand(deps: CliDeps): Command {
   return command.action(async ({ timeout, ...options }: Options) => {
     requireRoot(deps);
     const [{ cephObjects, readCeph }, { openKube }, { deadline }] = await Promise.all([
-      import("../ceph.ts"),
+      import("../ceph/ceph.ts"),
       import("../client/kube.ts"),
       import("../client/client.ts"),
     ]);
@@ -70,7 +70,7 @@ async function checkCeph(
   signal: AbortSignal,
 ): Promise<{ readonly ceph: Ceph; readonly places: CephPlaces }> {
   const [{ createCephCommand, defaultFileSystem, defaultPool, findMonitors, findPlaces }, { findProgram }] =
-    await Promise.all([import("../check-ceph.ts"), import("../exec-program.ts")]);
+    await Promise.all([import("../ceph/check-ceph.ts"), import("../terminal/exec-program.ts")]);
   const unchecked = { rbdPool: rbdPool ?? defaultPool, fsName: fsName ?? defaultFileSystem };
   if (!check) return { ceph, places: unchecked };
   const reached = { ...ceph, monitors: await findMonitors(ceph.monitors, signal) };

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import type { CliDeps } from "../deps.ts";
-import { countFlag, subcommand, usageError } from "../usage.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, subcommand, usageError } from "../terminal/usage.ts";
 
 interface Options {
   readonly port?: number;

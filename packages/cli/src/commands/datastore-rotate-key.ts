@@ -1,9 +1,9 @@
 import type { DatastoreReport, SealKeyState } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { durationFlag, outputFlag, subcommand } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { durationFlag, outputFlag, subcommand } from "../terminal/usage.ts";
 
 const pollIntervalMs = 500;
 /** The datastore may be unavailable for a moment. The rotation continues without this command. */

@@ -1,9 +1,9 @@
 import type { DatastoreReport, MigrateRequest, MigrateResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failed, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failed, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 import { rotateKeyCommand } from "./datastore-rotate-key.ts";
 
 export function datastoreCommand(deps: CliDeps): Command {
@@ -69,8 +69,8 @@ async function readDatastore(to: string, file: string | undefined, deps: CliDeps
   if (file === undefined) return {};
   try {
     const [{ documents }, { readConfigFile }] = await Promise.all([
-      import("@k8sd/k8sd/config/user-files.ts"),
-      import("../config-file.ts"),
+      import("@k8sd/k8sd/core/config/user-files.ts"),
+      import("../input/config-file.ts"),
     ]);
     const { "datastore-type": _external, ...given } = (await readConfigFile(file, documents.datastore, deps)).value;
     return given;

@@ -1,12 +1,12 @@
 import type { UserFacingClusterConfig } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { renamedAddons } from "../addons.ts";
-import { CliError } from "../cli-error.ts";
-import { openSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import type { Output } from "../format/output.ts";
-import { type ChangeOptions, changeConfig, changeFlags } from "../send-config-change.ts";
-import { subcommand } from "../usage.ts";
+import { renamedAddons } from "../microk8s/addons.ts";
+import { openSession, requireRoot } from "../session/daemon-session.ts";
+import { type ChangeOptions, changeConfig, changeFlags } from "../session/send-config-change.ts";
+import { CliError } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand } from "../terminal/usage.ts";
 
 const listed = ["network", "dns", "gateway", "ingress", "local-storage", "load-balancer"] as const;
 const features = [...listed, "metrics-server"] as const;
@@ -62,7 +62,11 @@ function featureCommand(deps: CliDeps, name: "enable" | "disable", { description
     const chosen = choices.map(({ feature }) => feature);
     // Before the session, whose time must not pass while a person reads the question.
     const deleteObjects = purge
-      ? await (await import("../purge.ts")).planPurge(chosen, { asks: !yes && !dryRun, timeout: options.timeout }, deps)
+      ? await (await import("../session/purge.ts")).planPurge(
+          chosen,
+          { asks: !yes && !dryRun, timeout: options.timeout },
+          deps,
+        )
       : undefined;
     const session = await openSession(command, deps, options, { operation: true });
     const names = chosen.join(", ");

@@ -1,10 +1,10 @@
 import type { JoinTokenResponse } from "@k8sd/api-types";
 import { formatDuration, second } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { countFlag, durationFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, durationFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 const maxTtl = 87_600 * 3_600 * second;
 

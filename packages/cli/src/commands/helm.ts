@@ -1,9 +1,9 @@
 import { second } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
-import { CliError } from "../cli-error.ts";
-import { openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { passthroughCommand } from "../usage.ts";
+import { openSession } from "../session/daemon-session.ts";
+import { CliError } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { passthroughCommand } from "../terminal/usage.ts";
 
 const install = "Install it with 'sudo snap install helm --classic' or from https://helm.sh/docs/intro/install/.";
 
@@ -14,7 +14,7 @@ export function helmCommand(deps: CliDeps): Command {
     if (node.status["cluster-role"] === "worker") {
       throw new CliError("Error: k8s helm commands are not allowed on worker nodes.\n");
     }
-    const { findProgram } = await import("../exec-program.ts");
+    const { findProgram } = await import("../terminal/exec-program.ts");
     const { join } = await import("node:path");
     const file = findProgram(deps, "helm");
     if (file === undefined) throw new CliError(`Error: helm binary not found. ${install}\n`);

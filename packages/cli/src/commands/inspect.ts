@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { atLeastMinimum, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { countFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { atLeastMinimum, requireRoot } from "../session/daemon-session.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options {
   readonly allNamespaces?: boolean;
@@ -20,7 +20,7 @@ export function inspectCommand(deps: CliDeps): Command {
   timeoutFlag(command, "180s");
   return command.action(async (file: string | undefined, options: Options) => {
     requireRoot(deps);
-    const { execProgram } = await import("../exec-program.ts");
+    const { execProgram } = await import("../terminal/exec-program.ts");
     const { stateDir } = command.optsWithGlobals<{ stateDir?: string }>();
     execProgram(deps, "k8sd", [
       "x-inspect",

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { CliError } from "../cli-error.ts";
-import { atLeastMinimum, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { atLeastMinimum, requireRoot } from "../session/daemon-session.ts";
+import { CliError } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 /** Runs the program k8sd, because the daemon may not be installed yet. */
 export function installCommand(deps: CliDeps): Command {
@@ -18,7 +18,7 @@ export function installCommand(deps: CliDeps): Command {
       );
     }
     requireRoot(deps);
-    const { execProgram } = await import("../exec-program.ts");
+    const { execProgram } = await import("../terminal/exec-program.ts");
     const milliseconds = atLeastMinimum(timeout, deps.printError) / 1e6;
     execProgram(deps, "k8sd", ["x-check", "--timeout-ms", String(milliseconds)]);
   });

@@ -1,10 +1,10 @@
 import type { JoinRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failed, messageOf } from "../cli-error.ts";
-import { type CommonOptions, openDaemonSession, refuseMember } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import { joinOutput } from "../format/join-result.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openDaemonSession, refuseMember } from "../session/daemon-session.ts";
+import { CliError, failed, messageOf } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly file?: string;
@@ -48,9 +48,9 @@ export async function readConfig(
 
 async function readFile(file: string, token: string, deps: CliDeps) {
   const [{ documents }, { isWorkerToken }, { readConfigFile, ConfigFileError }] = await Promise.all([
-    import("@k8sd/k8sd/config/user-files.ts"),
-    import("@k8sd/k8sd/tokens/encoding.ts"),
-    import("../config-file.ts"),
+    import("@k8sd/k8sd/core/config/user-files.ts"),
+    import("@k8sd/k8sd/core/ledger/join-token.ts"),
+    import("../input/config-file.ts"),
   ]);
   try {
     return isWorkerToken(token)

@@ -1,10 +1,10 @@
 import type { JoinRequest } from "@k8sd/api-types";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { type Command, Option } from "commander";
-import { CliError } from "../cli-error.ts";
-import { type CommonOptions, type DaemonSession, openDaemonSession, refuseMember } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, type DaemonSession, openDaemonSession, refuseMember } from "../session/daemon-session.ts";
+import { CliError } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 import { fail, readConfig } from "./join-cluster.ts";
 
 interface Options extends CommonOptions {
@@ -68,7 +68,7 @@ interface Order extends Connection {
 export async function joinWithToken(order: Order, { follow, signal }: DaemonSession, deps: CliDeps): Promise<void> {
   const { worker, name, address, config, ...connection } = order;
   deps.print(`Contacting cluster at ${connection.host}\n`);
-  const { exchangeToken } = await import("../client/exchange-token.ts");
+  const { exchangeToken } = await import("../microk8s/exchange-token.ts");
   const role = worker ? "worker" : "control-plane";
   const token = await exchangeToken({ ...connection, name, role }, signal);
   await follow<JoinRequest, unknown>("/k8sd/cluster/join", { name, address, token, config: await config(token) }).catch(

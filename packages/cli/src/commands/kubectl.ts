@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { CliError } from "../cli-error.ts";
-import { requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { passthroughCommand } from "../usage.ts";
+import { requireRoot } from "../session/daemon-session.ts";
+import { CliError } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { passthroughCommand } from "../terminal/usage.ts";
 
 export function kubectlCommand(deps: CliDeps): Command {
   return passthroughCommand("kubectl", "Integrated Kubernetes kubectl client", deps).action(
@@ -15,7 +15,7 @@ export function kubectlCommand(deps: CliDeps): Command {
       if (kubeconfig === undefined) {
         throw new CliError(`Error: ${candidates.join(" and ")} do not exist; please set KUBECONFIG.\n`);
       }
-      const { execProgram } = await import("../exec-program.ts");
+      const { execProgram } = await import("../terminal/exec-program.ts");
       execProgram(deps, "kubectl", args, { KUBECONFIG: kubeconfig, EDITOR: deps.env.EDITOR ?? "nano" });
     },
   );

@@ -1,9 +1,9 @@
 import type { InvitationRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openDaemonSession, refuseMember } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openDaemonSession, refuseMember } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { joinWithToken, parseConnection } from "./join.ts";
 
@@ -28,8 +28,8 @@ export function launchCommand(deps: CliDeps): Command {
     const session = await openDaemonSession(command, deps, options, { operation: true });
     const { client, timeout, signal } = session;
     const [{ readText }, { joinSettings, readLaunchConfiguration }] = await Promise.all([
-      import("../read-text.ts"),
-      import("../launch-configuration.ts"),
+      import("../input/read-text.ts"),
+      import("../microk8s/launch-configuration.ts"),
     ]);
     const launch = readLaunchConfiguration(
       await readText(file, deps).catch(failing(`Failed to read ${JSON.stringify(file)}.`)),
@@ -61,7 +61,7 @@ export function launchCommand(deps: CliDeps): Command {
 async function whileUnreachable(join: () => Promise<void>, signal: AbortSignal): Promise<void> {
   const [{ pause }, { UnreachableClusterError }] = await Promise.all([
     import("../client/client.ts"),
-    import("../client/exchange-token.ts"),
+    import("../microk8s/exchange-token.ts"),
   ]);
   for (;;) {
     try {

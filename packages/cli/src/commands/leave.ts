@@ -1,10 +1,10 @@
 import type { LeaveRequest, LeaveResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import { leftOutput } from "../format/removal.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly force?: boolean;

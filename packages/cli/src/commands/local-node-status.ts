@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { connect, requireLocalNode, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import { parseOutputFormat, render } from "../format/output.ts";
-import { outputFlag, subcommand } from "../usage.ts";
+import { connect, requireLocalNode, requireRoot } from "../session/daemon-session.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand } from "../terminal/usage.ts";
 
 export function localNodeStatusCommand(deps: CliDeps): Command {
   const command = subcommand("local-node-status", "Retrieve the current status of the local node", deps);

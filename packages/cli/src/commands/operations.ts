@@ -1,9 +1,9 @@
 import type { ListOperationsResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openDaemonSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openDaemonSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 export function operationsCommand(deps: CliDeps): Command {
   const command = subcommand("operations", "List what k8sd did on this node, and follow or cancel it", deps);
@@ -27,7 +27,7 @@ function followCommand(deps: CliDeps): Command {
   timeoutFlag(command, "1h");
   return command.action(async (id: string, options: CommonOptions) => {
     const { client, signal } = await openDaemonSession(command, deps, options);
-    const { watchOperation } = await import("../follow-operation.ts");
+    const { watchOperation } = await import("../session/follow-operation.ts");
     const request = { method: "GET", path: pathOf(id), body: undefined, signal } as const;
     await watchOperation(client, request, deps).catch(failing(`Operation ${id} did not succeed.`));
     deps.print(`Operation ${id} is done.\n`);

@@ -1,9 +1,9 @@
 import type { RecoverRequest, RecoverResponse, RecoveryPlan } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly yes?: boolean;
@@ -23,7 +23,7 @@ export function recoverCommand(deps: CliDeps): Command {
     const { recoveryPlanText, recoveryOutput } = await import("../format/recovery.ts");
     // Without a way to force the recovery, only the refusal is shown.
     if (plan.refusal?.forceable !== false) deps.printError(recoveryPlanText(plan));
-    const { approve } = await import("../confirm-plan.ts");
+    const { approve } = await import("../terminal/confirm-plan.ts");
     await approve(plan, { yes, force }, deps);
     const result = await follow<RecoverRequest, RecoverResponse>("/k8sd/cluster/recovery", { force }).catch(fail);
     await print(recoveryOutput(result));

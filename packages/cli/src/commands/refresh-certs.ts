@@ -1,9 +1,9 @@
 import type { RefreshCertificatesRunResponse } from "@k8sd/api-types";
 import { type Command, Option } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, connect, requireLocalNode, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, connect, requireLocalNode, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly certificates: readonly string[];
@@ -94,8 +94,8 @@ function secondsOf(text: string): number {
 
 async function readCertificates(path: string, deps: CliDeps): Promise<object> {
   const [{ certificatesDocument }, { readConfigFile }] = await Promise.all([
-    import("@k8sd/k8sd/config/user-files.ts"),
-    import("../config-file.ts"),
+    import("@k8sd/k8sd/core/config/user-files.ts"),
+    import("../input/config-file.ts"),
   ]);
   const { value } = await readConfigFile(path, certificatesDocument, deps).catch(
     failing(`Failed to read the certificates from ${JSON.stringify(path)}.`),

@@ -1,10 +1,10 @@
 import type { RemoveNodeRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
 import { removedOutput } from "../format/removal.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly force?: boolean;

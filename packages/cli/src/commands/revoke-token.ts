@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 export function revokeTokenCommand(deps: CliDeps): Command {
   const command = subcommand("revoke-token", "Revoke a join token, also for nodes that are still joining", deps);

@@ -1,9 +1,9 @@
 import type { SetAddressRequest, SetAddressResponse } from "@k8sd/api-types";
 import { type Command, Option } from "commander";
-import { failing } from "../cli-error.ts";
-import { type CommonOptions, openSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { outputFlag, subcommand, timeoutFlag, usageError } from "../usage.ts";
+import { type CommonOptions, openSession } from "../session/daemon-session.ts";
+import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag, usageError } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly peer: Readonly<Record<string, string>>;

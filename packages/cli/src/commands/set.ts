@@ -1,10 +1,10 @@
 import type { UserFacingClusterConfig } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { failed } from "../cli-error.ts";
-import { openDaemonSession } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { type ChangeOptions, changeConfig, changeFlags } from "../send-config-change.ts";
-import { subcommand } from "../usage.ts";
+import { openDaemonSession } from "../session/daemon-session.ts";
+import { type ChangeOptions, changeConfig, changeFlags } from "../session/send-config-change.ts";
+import { failed } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand } from "../terminal/usage.ts";
 
 export function setCommand(deps: CliDeps): Command {
   const command = subcommand("set", "Set cluster configuration", deps).argument(
@@ -27,7 +27,7 @@ export function setCommand(deps: CliDeps): Command {
 }
 
 async function parseOptions(options: readonly string[]): Promise<UserFacingClusterConfig> {
-  const { setOption } = await import("../config-keys.ts");
+  const { setOption } = await import("../input/config-keys.ts");
   let config: UserFacingClusterConfig = {};
   for (const option of options) {
     try {

@@ -1,10 +1,10 @@
 import type { RestorePlan, RestorePlanRequest, RestoreRequest, RestoreResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failed, failing } from "../cli-error.ts";
-import { type CommonOptions, findLocalNode, openDaemonSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { type StoreFlags, storeFlags, storeOf } from "../store-flags.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type StoreFlags, storeFlags, storeOf } from "../input/store-flags.ts";
+import { type CommonOptions, findLocalNode, openDaemonSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failed, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends StoreFlags, CommonOptions {
   readonly store?: boolean;
@@ -49,7 +49,7 @@ export function restoreCommand(deps: CliDeps): Command {
     const plan = await client.query<RestorePlan>("POST", "/k8sd/snapshots/restore/plan", { body, signal }).catch(fail);
     const { restorePlanText, restoredOutput } = await import("../format/restore.ts");
     deps.printError(restorePlanText(plan));
-    const { approve } = await import("../confirm-plan.ts");
+    const { approve } = await import("../terminal/confirm-plan.ts");
     await approve(plan, { yes, force }, deps);
     const result = await follow<RestoreRequest, RestoreResponse>("/k8sd/snapshots/restore", { ...body, force }).catch(
       fail,
@@ -73,7 +73,7 @@ async function requestOf(options: Options, deps: CliDeps): Promise<Omit<RestoreP
   if (engine !== "" && engine !== "sqlite" && engine !== "etcd") {
     throw new CliError("Error: --engine must be sqlite or etcd.\n");
   }
-  const { readText } = await import("../read-text.ts");
+  const { readText } = await import("../input/read-text.ts");
   const key = await readText(keyFile, deps).catch((error: unknown) => {
     throw failed(`Could not read the key from ${keyFile}.`, error);
   });

@@ -1,10 +1,10 @@
 import type { SnapshotScheduleRequest, SnapshotScheduleStatus } from "@k8sd/api-types";
 import { parseDuration } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { countFlag, outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly every?: string;

@@ -1,10 +1,10 @@
 import type { SetSnapshotStoreRequest, SnapshotStoreStatus } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { type CommonOptions, openSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { type StoreFlags, storeFlags, storeOf } from "../store-flags.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type StoreFlags, storeFlags, storeOf } from "../input/store-flags.ts";
+import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends StoreFlags, CommonOptions {
   readonly off?: boolean;

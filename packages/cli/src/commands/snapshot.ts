@@ -6,11 +6,11 @@ import type {
   SnapshotKeyResponse,
 } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failed, failing } from "../cli-error.ts";
-import { type CommonOptions, openDaemonSession, openSession, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { type StoreFlags, storeFlags, storeOf } from "../store-flags.ts";
-import { countFlag, outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import { type StoreFlags, storeFlags, storeOf } from "../input/store-flags.ts";
+import { type CommonOptions, openDaemonSession, openSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failed, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { countFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 import { fetchCommand } from "./snapshot-fetch.ts";
 import { restoreCommand } from "./snapshot-restore.ts";
 import { scheduleCommand } from "./snapshot-schedule.ts";

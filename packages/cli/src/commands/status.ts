@@ -1,10 +1,15 @@
 import type { ClusterStatus, GetClusterStatusResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
 import type { Client } from "../client/client.ts";
-import { type CommonOptions, openDaemonSession, refuseUnreachable, requireLocalNode } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { outputFlag, subcommand, timeoutFlag } from "../usage.ts";
+import {
+  type CommonOptions,
+  openDaemonSession,
+  refuseUnreachable,
+  requireLocalNode,
+} from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
   readonly waitReady?: boolean;

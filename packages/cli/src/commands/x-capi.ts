@@ -1,9 +1,9 @@
 import type { SetCapiAuthTokenRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, failing } from "../cli-error.ts";
-import { connect } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand } from "../usage.ts";
+import { connect } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand } from "../terminal/usage.ts";
 
 /** Called by the cloud-init scripts of Cluster API. */
 export function capiCommand(deps: CliDeps): Command {

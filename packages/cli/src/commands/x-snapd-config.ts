@@ -1,11 +1,11 @@
 import type { GetClusterConfigResponse, UserFacingClusterConfig } from "@k8sd/api-types";
 import { second } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
-import { CliError, messageOf } from "../cli-error.ts";
-import { connect, findLocalNode } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { createSnapctl, type Snapctl } from "../snapctl.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { connect, findLocalNode } from "../session/daemon-session.ts";
+import { CliError, messageOf } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { createSnapctl, type Snapctl } from "../terminal/snapctl.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 const apiVersion = "1.30";
 /** The sections that snapd knows. */

@@ -1,9 +1,9 @@
 import type { ClusterStatus, GetClusterStatusResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { CliError, messageOf } from "../cli-error.ts";
-import { connect } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
-import { subcommand, timeoutFlag } from "../usage.ts";
+import { connect } from "../session/daemon-session.ts";
+import { CliError, messageOf } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 const pollEveryMs = 1_000;
 

@@ -15,9 +15,9 @@ import type {
   SnapshotScheduleStatus,
   UpgradeStatus,
 } from "@k8sd/api-types";
-import { messageOf } from "../cli-error.ts";
 import { type Client, deadline } from "../client/client.ts";
 import { QueryError, UnreachableError } from "../client/errors.ts";
+import { messageOf } from "../terminal/cli-error.ts";
 import type { ClusterFacts, Fact, Failure, ObservedOperation } from "./facts.ts";
 
 /** Longer than any answer of a working k8sd. */

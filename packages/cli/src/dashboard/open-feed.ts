@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { connect, requireRoot } from "../daemon-session.ts";
-import type { CliDeps } from "../deps.ts";
+import { connect, requireRoot } from "../session/daemon-session.ts";
+import type { CliDeps } from "../terminal/deps.ts";
 import { describeCluster } from "./describe-cluster.ts";
 import { createFeed, type Feed } from "./feed.ts";
 import { createGatherer } from "./gather.ts";

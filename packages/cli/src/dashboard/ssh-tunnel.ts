@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { CliDeps } from "../deps.ts";
+import type { CliDeps } from "../terminal/deps.ts";
 
 /** The command that brings a port of this machine to the one that its user sits at; undefined without ssh. */
 export function tunnelCommand(port: number, deps: Pick<CliDeps, "env" | "root">): string | undefined {

@@ -1,5 +1,5 @@
-import type { CliDeps } from "../deps.ts";
-import { changeLines, screenLines } from "../format/cluster-view.ts";
+import type { CliDeps } from "../terminal/deps.ts";
+import { changeLines, screenLines } from "./cluster-view.ts";
 import type { Feed } from "./feed.ts";
 import type { ClusterView } from "./view.ts";
 

@@ -1,5 +1,5 @@
 import type { UserFacingClusterConfig } from "@k8sd/api-types";
-import { type ConfigSection, configSections, splitKey } from "../config-keys.ts";
+import { type ConfigSection, configSections, splitKey } from "../input/config-keys.ts";
 import type { Output } from "./output.ts";
 import { formatYaml, type YamlValue } from "./yaml.ts";
 

@@ -1,5 +1,5 @@
-import type { Checked, DocumentKind, Problem } from "@k8sd/k8sd/config/user-files.ts";
-import { problemLine } from "../config-file.ts";
+import type { Checked, DocumentKind, Problem } from "@k8sd/k8sd/core/config/user-files.ts";
+import { problemLine } from "../input/config-file.ts";
 import type { Output } from "./output.ts";
 
 /** Completes "a valid configuration for …". */

@@ -1,4 +1,4 @@
-import { CliError } from "../cli-error.ts";
+import { CliError } from "../terminal/cli-error.ts";
 import type { YamlValue } from "./yaml.ts";
 
 export type OutputFormat = "plain" | "json" | "yaml";

@@ -3,9 +3,9 @@ import { createServer } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { renderKubeconfig } from "@k8sd/k8sd/kube/kubeconfig.ts";
+import { renderKubeconfig } from "@k8sd/k8sd/core/kube/kubeconfig.ts";
 import { expect, test } from "vitest";
-import { keyPair } from "../../../k8sd/test/integration/http/fixtures.ts";
+import { keyPair } from "../../../k8sd/test/integration/core/http/fixtures.ts";
 import { runInProcess } from "../support/in-process.ts";
 
 const key = "AQBbNaZl9ikmGxAAFqCXe0nsXMUotJTexample0==";

@@ -1,6 +1,6 @@
 // Starts the CLI with a simulated user, host name and root directory, because tests may not run as root.
 import { runCli } from "../../src/cli.ts";
-import { hostDeps } from "../../src/host-deps.ts";
+import { hostDeps } from "../../src/terminal/host-deps.ts";
 
 const { TEST_UID = "0", TEST_ROOT = "/nonexistent", TEST_HOSTNAME = "Node-A" } = process.env;
 

@@ -3,7 +3,7 @@ import { mkdir, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
-import { createNode, freePort } from "./lifecycle/join/nodes.ts";
+import { createNode, freePort } from "./subsystems/membership/join/nodes.ts";
 
 /** A Python with the packages of charm/pyproject.toml. */
 const python = process.env.K8SD_PYTHON ?? "python3";

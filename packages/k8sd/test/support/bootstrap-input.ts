@@ -1,10 +1,10 @@
 import { hostname } from "node:os";
 import type { BootstrapConfig } from "@k8sd/api-types";
-import type { Host } from "../../src/host/host.ts";
-import type { NetworkInUse } from "../../src/host/machine-network.ts";
-import { createPaths, type Paths } from "../../src/host/paths.ts";
-import { type Preparation, prepareBootstrap } from "../../src/lifecycle/bootstrap/prepare.ts";
-import type { LocalNode } from "../../src/node/record.ts";
+import type { Host } from "../../src/core/host/host.ts";
+import type { NetworkInUse } from "../../src/core/host/machine-network.ts";
+import { createPaths, type Paths } from "../../src/core/host/paths.ts";
+import type { LocalNode } from "../../src/core/node/record.ts";
+import { type Preparation, prepareBootstrap } from "../../src/subsystems/membership/bootstrap/prepare.ts";
 
 const interfaces: ReturnType<Host["interfaces"]> = [
   { name: "lo", addresses: [{ address: "127.0.0.1", family: 4, prefix: 8, internal: true }] },

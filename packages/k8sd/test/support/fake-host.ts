@@ -2,10 +2,10 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { createHost } from "../../src/host/create-host.ts";
-import type { Host } from "../../src/host/host.ts";
-import { createServiceFiles } from "../../src/host/services/service-files.ts";
-import type { ServiceManager, ServiceSpec, ServiceStatus } from "../../src/host/services/service-manager.ts";
+import { createHost } from "../../src/core/host/create-host.ts";
+import type { Host } from "../../src/core/host/host.ts";
+import { createServiceFiles } from "../../src/core/host/services/service-files.ts";
+import type { ServiceManager, ServiceSpec, ServiceStatus } from "../../src/core/host/services/service-manager.ts";
 
 /** Calls of the service manager: "apply kubelet", "start kubelet". */
 export interface RecordingServices extends ServiceManager {

@@ -1,4 +1,4 @@
-import type { Run } from "../../src/host/run.ts";
+import type { Run } from "../../src/core/host/run.ts";
 
 /** State of a unit. */
 interface StandInUnit {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
-import { ensureComponents } from "../../../../../test/kubernetes/ensure-components.ts";
+import { ensureComponents } from "../../../../../packaging/upstream/ensure-components.ts";
 import { temporaryFolder } from "../../support/engine-process.ts";
 
 /** PostgreSQL refuses to run as root. */

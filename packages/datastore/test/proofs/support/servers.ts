@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { ensureComponents } from "../../../../../test/kubernetes/ensure-components.ts";
+import { ensureComponents } from "../../../../../packaging/upstream/ensure-components.ts";
 import {
   type EngineProcess,
   type EngineProcessOptions,

@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { expectSameAnswers, type Known, knownOf, releasedFile } from "../../../../../test/released/known.ts";
-import { decodeJoinToken, encodeJoinToken } from "../../../src/tokens/encoding.ts";
-import { createNode, joinCluster, membersOf, type TestNode } from "../lifecycle/join/nodes.ts";
+import { decodeJoinToken, encodeJoinToken } from "../../../src/core/ledger/join-token.ts";
+import { createNode, joinCluster, membersOf, type TestNode } from "../subsystems/membership/join/nodes.ts";
 import { unpackControlPlane } from "./disk.ts";
 
 describe("a control plane of k8sd 0.1", () => {

@@ -6,8 +6,8 @@ import { promisify } from "node:util";
 import Database from "better-sqlite3";
 import { stringify } from "yaml";
 import { releasedFile } from "../../../../../test/released/known.ts";
-import type { Paths } from "../../../src/host/paths.ts";
-import { freePort } from "../lifecycle/join/nodes.ts";
+import type { Paths } from "../../../src/core/host/paths.ts";
+import { freePort } from "../subsystems/membership/join/nodes.ts";
 
 /**
  * Unpacks the disk of a released control plane below the root of a test's node, and replaces its directories, ports and

@@ -1,0 +1,67 @@
+import { join } from "node:path";
+import type { TextFileSpec } from "@k8sd/lib/write-file.ts";
+import type { NodeSpec } from "./component.ts";
+
+/** Name of the built-in network for the container runtime and the plugins. */
+export const networkName = "k8sd";
+/** Bridge that connects the node's Pods. */
+export const bridgeName = "cni0";
+
+/**
+ * The container runtime uses the file whose name sorts first. This one comes before files that other networks left, such as
+ * 05-cilium and 10-flannel, and after 00-multus, which adds networks to the one that follows it.
+ */
+export const cniConfigName = "01-k8sd.conflist";
+/** The name in earlier versions. */
+export const formerCniConfigName = "10-k8sd.conflist";
+
+/** The plugin's default. */
+const defaultMtu = 1500;
+
+/** Pods send packets that fit into the connection between the nodes. */
+function podMtu({ addresses, machine }: NodeSpec): number {
+  const found = addresses.flatMap((address) => machine.mtus[address] ?? []);
+  return found.length === 0 ? defaultMtu : Math.min(...found);
+}
+
+/**
+ * The built-in network of a node: a bridge, addresses from the node's Pod ranges, and host ports. No file while the
+ * node has no range or another network is in use.
+ */
+export function renderCniConfig(node: NodeSpec): readonly TextFileSpec[] {
+  const { nodePodCidrs } = node.network;
+  const mtu = podMtu(node);
+  if (nodePodCidrs.length === 0) return [];
+  const config = {
+    cniVersion: "1.0.0",
+    name: networkName,
+    plugins: [
+      {
+        type: "bridge",
+        bridge: bridgeName,
+        isGateway: true,
+        // Replaces the address that an earlier cluster left on a bridge of the same name.
+        forceAddress: true,
+        // Lets a Pod reach itself through its Service.
+        hairpinMode: true,
+        // The plugin would masquerade traffic to Pods of other nodes too; `pod-rules.ts` excludes it.
+        ipMasq: false,
+        ...(mtu === defaultMtu ? {} : { mtu }),
+        ipam: {
+          type: "host-local",
+          dataDir: join(node.paths.cniState, "networks"),
+          ranges: nodePodCidrs.map((subnet) => [{ subnet }]),
+          routes: nodePodCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })),
+        },
+      },
+      { type: "portmap", capabilities: { portMappings: true }, snat: true },
+    ],
+  };
+  return [
+    {
+      path: join(node.paths.cniConf, cniConfigName),
+      content: `${JSON.stringify(config, undefined, 2)}\n`,
+      mode: 0o600,
+    },
+  ];
+}

@@ -1,0 +1,43 @@
+import { isDeepStrictEqual } from "node:util";
+import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
+import type { NodeSpec } from "../../core/components/component.ts";
+import { defaultPort, nodeIps, parseAddress } from "../../core/config/choose-node-address.ts";
+import type { Host } from "../../core/host/host.ts";
+import { ownPeerUrl } from "../../core/node/datastore-spec.ts";
+import type { Home, LocalNode } from "../../core/node/record.ts";
+import { changeNode } from "../../core/node/spec.ts";
+
+/**
+ * Computes the node with another address and the host's current hostname; undefined without a change. The node keeps
+ * its name, because Kubernetes and etcd identify it by that.
+ * @param home set when the node moves by itself
+ */
+export function movedInput(
+  before: LocalNode,
+  text: string,
+  host: Pick<Host, "hostname" | "interfaces">,
+  home?: Home | undefined,
+): LocalNode | undefined {
+  const interfaces = host.interfaces();
+  const requested = parseAddress(text, interfaces);
+  const port = namesPort(text) ? requested.port : (splitHostPort(before.spec.k8sdAddress)?.port ?? defaultPort);
+  const addresses = nodeIps(requested.ip, interfaces);
+  const k8sdAddress = hostPort(requested.ip, port);
+  const moved = { addresses, k8sdAddress, hostname: host.hostname };
+  const { spec: old } = before;
+  if (isDeepStrictEqual(moved, { addresses: old.addresses, k8sdAddress: old.k8sdAddress, hostname: old.hostname })) {
+    return undefined;
+  }
+  return changeNode(before, { ...moved, home, datastore: movedDatastore({ ...old, ...moved }) });
+}
+
+function namesPort(text: string): boolean {
+  return /^(\[[^\]]*\]|[^:]*):\d+$/.test(text);
+}
+
+function movedDatastore(spec: NodeSpec): NodeSpec["datastore"] {
+  const { datastore } = spec;
+  if (datastore.engine !== "etcd") return datastore;
+  const { state, peers } = datastore.initialCluster;
+  return { ...datastore, initialCluster: { state, peers: { ...peers, [spec.name]: ownPeerUrl(spec, datastore) } } };
+}

@@ -1,0 +1,222 @@
+import { randomUUID } from "node:crypto";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { isTaken } from "../../../core/ledger/lock.ts";
+import { createRefusedConfig, type RefusedConfig } from "../../../core/ledger/refused-config.ts";
+import type { KnownConfig } from "../../../core/node/cluster-config.ts";
+import type { NodeContext } from "../../../core/node/context.ts";
+import { accessId, connectExternal } from "../../../core/node/datastore-access.ts";
+import type { Notice, Notices } from "../../../core/node/notices.ts";
+import type { LocalNode } from "../../../core/node/record.ts";
+import {
+  findEdits,
+  findServiceChanges,
+  runningComponents,
+  type ServiceChange,
+} from "../../../core/node/service-changes.ts";
+import { changeNode } from "../../../core/node/spec.ts";
+import type { IdentityStore } from "../../../core/node-db/identity.ts";
+import type { Journal } from "../../../core/node-db/journal.ts";
+import type { Reconciler } from "../../../core/operations/controller.ts";
+import type { Runner } from "../../../core/operations/runner.ts";
+import { openAccess } from "../../../core/secrets/datastore-access.ts";
+import { foreignCniPlugins, installCniPlugins, lacksCniPlugins } from "../../network/cni/cni-plugins.ts";
+import { type ConfigVersion, createUpdateTurn, type TurnOutcome, type UpdateTurnDeps } from "./control-plane-turn.ts";
+import { planUpdate } from "./plan.ts";
+
+export interface NodeControllerDeps
+  extends UpdateTurnDeps,
+    Pick<NodeContext, "host" | "log" | "now" | "connections" | "seal"> {
+  readonly identity: Pick<IdentityStore<LocalNode>, "read" | "commit">;
+  /** The cluster's configuration, as this node last heard of it. */
+  readonly config: Pick<KnownConfig, "current">;
+  readonly journal: Pick<Journal, "unfinished">;
+  readonly runner: Pick<Runner, "start">;
+  readonly notices: Pick<Notices, "set">;
+  /** Version of this k8sd. */
+  readonly version: string;
+}
+
+/** How often the controller compares the configuration in memory. */
+const lookMs = 500;
+/** How often it reads the state of the services and their files, which people stop and edit. */
+const filesMs = 20_000;
+/** Until it asks again for its turn among the control planes. */
+const againMs = 1_000;
+/** kube-apiserver alone may need two minutes to start. */
+const updateMs = 600_000;
+
+/** Services whose restart leaves the work to the other control planes. */
+const ofControlPlane: ReadonlySet<string> = new Set([
+  "k8s-datastore",
+  "etcd",
+  "kube-apiserver",
+  "kube-controller-manager",
+  "kube-scheduler",
+]);
+
+/** Keeps the services of this node running with the settings of its configuration, also after an upgrade of k8sd. */
+export function createNodeController(deps: NodeControllerDeps): Reconciler {
+  const { host, identity, log, notices } = deps;
+  const { services, paths } = host;
+  const turn = createUpdateTurn(deps);
+  let looked: { readonly config: unknown; readonly at: number } | undefined;
+  let begun = false;
+  /** The configuration that failed here or on another control plane. */
+  let refused: RefusedConfig | undefined;
+  /** Why a service does not start after an edit of its files. */
+  let broken: string | undefined;
+
+  /** Completes the record of an earlier version before any of its files changes. */
+  async function begin(node: LocalNode, signal: AbortSignal): Promise<void> {
+    for (const { render } of runningComponents(node)) await services.files.adopt(render(node.spec).service);
+    if (node.kubernetes) await installPlugins(signal);
+    begun = true;
+  }
+
+  async function installPlugins(signal: AbortSignal): Promise<void> {
+    const foreign = await foreignCniPlugins(paths.cniBin);
+    await installCniPlugins({ from: join(paths.bin, "cni"), to: paths.cniBin, foreign }, signal);
+  }
+
+  async function keepRunning(node: LocalNode, signal: AbortSignal): Promise<void> {
+    const names = runningComponents(node).map(({ name }) => name);
+    const statuses = await services.statuses(names, signal);
+    for (const [index, service] of names.entries()) {
+      const state = statuses[index]?.state;
+      if (state === "running" || state === "starting") continue;
+      log.warn({ service, state }, "Starting a service that does not run");
+      await services.start(service, signal);
+    }
+    if (statuses.every(({ state }) => state === "running")) broken = undefined;
+  }
+
+  /** @returns the reason why a service did not start with its new settings, after the old ones are back */
+  async function update(
+    before: LocalNode,
+    after: LocalNode,
+    changes: readonly ServiceChange[],
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    log.info({ services: changes.map(({ service, action }) => `${action} ${service}`) }, "Updating this node");
+    const run = deps.runner.start(planUpdate({ before, after }, changes, randomUUID()), { timeoutMs: updateMs });
+    try {
+      await run.result;
+      return undefined;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (isKind(error, "cancelled")) throw error;
+      log.error({ error: errorText(error) }, "Cannot update this node; its services have their old settings");
+      return errorText(error);
+    }
+  }
+
+  /** New certificates for an external etcd are used at once: the ones in use may not be valid any more. */
+  async function connect(node: LocalNode, after: LocalNode, stack: AsyncDisposableStack): Promise<Datastore> {
+    const access =
+      accessId(node.spec) === accessId(after.spec) ? undefined : openAccess(after.config, await deps.seal());
+    if (access === undefined) return deps.connections().datastore();
+    return stack.use(connectExternal(after.spec.datastore.endpoints, access));
+  }
+
+  async function updateInTurn(
+    datastore: () => Promise<Datastore>,
+    before: LocalNode,
+    after: LocalNode,
+    changes: readonly ServiceChange[],
+    version: ConfigVersion,
+    signal: AbortSignal,
+  ): Promise<TurnOutcome> {
+    const work = async (): Promise<string | undefined> => {
+      const reason = await update(before, after, changes, signal);
+      if (changes.some(({ action }) => action !== "restart")) return reason;
+      broken = reason;
+      return undefined;
+    };
+    // Edits by hand are not part of a refused configuration.
+    const byHand = changes.every(({ action }) => action === "restart");
+    if (before.role === "control-plane" && changes.some(({ service }) => ofControlPlane.has(service)))
+      return turn.take(
+        await datastore(),
+        { node: before, changes, version: byHand ? undefined : version },
+        work,
+        signal,
+      );
+    const reason = await work();
+    if (reason === undefined) return { kind: "done" };
+    const refused = { ...version, node: before.name, reason };
+    // Control planes read there what not to try again.
+    if (before.role === "control-plane") await createRefusedConfig(await datastore()).write(refused, signal);
+    return { kind: "refused", refused };
+  }
+
+  async function tellEdits(node: LocalNode): Promise<void> {
+    const edits = await findEdits(node, services.files);
+    const notice: Notice | undefined =
+      broken !== undefined
+        ? { reason: "BrokenByHand", message: broken }
+        : edits.length > 0
+          ? { reason: "ChangedByHand", message: `changed by hand and kept: ${edits.join(", ")}`, harmless: true }
+          : undefined;
+    notices.set("SettingsUnchanged", notice);
+  }
+
+  return {
+    name: "node",
+    reconcile: async (signal) => {
+      const self = identity.read();
+      // Other operations change services themselves.
+      if (self === undefined || deps.journal.unfinished().length > 0) return lookMs;
+      const latest = deps.config.current();
+      if (looked?.config === latest && looked !== undefined && performance.now() - looked.at < filesMs) return lookMs;
+      const { node } = self;
+      await keepRunning(node, signal);
+      if (!begun) await begin(node, signal);
+      else if (node.kubernetes && (await lacksCniPlugins(paths.cniBin))) await installPlugins(signal);
+      const latestNode = latest === undefined ? node : changeNode(node, { config: latest.config });
+      await using stack = new AsyncDisposableStack();
+      const datastore = () => connect(node, latestNode, stack);
+      const version: ConfigVersion = { revision: latest?.revision ?? 0, version: deps.version };
+      if (refused?.revision !== version.revision) refused = undefined;
+      // 'k8s set' with the same values clears it, for another try.
+      else if (node.role === "control-plane") refused = await turn.refusedOf(await datastore(), version, signal);
+      const after = refused === undefined ? latestNode : node;
+      const found = await findServiceChanges(node, after, services.files);
+      const changes = refused === undefined ? found : found.filter(({ action }) => action === "restart");
+      if (changes.length === 0 && accessId(node.spec) === accessId(after.spec)) {
+        if (!isDeepStrictEqual(node.config, after.config)) identity.commit({ ...self, node: after }, deps.now());
+        await tellEdits(after);
+        notices.set("ConfigurationApplied", refused && noticeOf({ kind: "refused", refused }, node.name));
+        looked = { config: latest, at: performance.now() };
+        return lookMs;
+      }
+      try {
+        const outcome = await updateInTurn(datastore, node, after, changes, version, signal);
+        if (outcome.kind === "refused") refused = outcome.refused;
+        notices.set("ConfigurationApplied", noticeOf(outcome, node.name));
+      } catch (error) {
+        if (!isTaken(error)) throw error;
+      }
+      return againMs;
+    },
+  };
+}
+
+function noticeOf(outcome: TurnOutcome, own: string): Notice | undefined {
+  switch (outcome.kind) {
+    case "done":
+      return undefined;
+    case "waiting": {
+      const message = `the latest configuration waits for other control planes: ${outcome.reason}`;
+      return { reason: "Waiting", message, harmless: true };
+    }
+    case "refused": {
+      const { node, reason } = outcome.refused;
+      const where = node === own ? "this node" : node;
+      const message = `the latest configuration is not in use, because a service on ${where} did not start with it: ${reason}. Correct it with 'k8s set'.`;
+      return { reason: "Refused", message, harmless: true };
+    }
+  }
+}

@@ -1,0 +1,175 @@
+import type { ConfigDifference, UpdateClusterConfigResponse } from "@k8sd/api-types";
+import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
+import { configDifferences } from "../../../core/config/differences.ts";
+import { isEncrypted } from "../../../core/config/encryption.ts";
+import { mergeClusterConfig } from "../../../core/config/merge.ts";
+import type { ClusterConfig } from "../../../core/config/types.ts";
+import { refuseOtherType } from "../../../core/config/user-facing.ts";
+import { createLedger } from "../../../core/ledger/ledger.ts";
+import { createRefusedConfig } from "../../../core/ledger/refused-config.ts";
+import type { Connections } from "../../../core/node/connections.ts";
+import { connectExternal } from "../../../core/node/datastore-access.ts";
+import type { LocalNode } from "../../../core/node/record.ts";
+import type { Audit } from "../../../core/node-db/audit.ts";
+import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
+import { type DeferredRun, oncePerRequest } from "../../../core/operations/deferred.ts";
+import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
+import { startWhenIdle } from "../../../core/operations/start-when-idle.ts";
+import { sealAccess } from "../../../core/secrets/datastore-access.ts";
+import type { Seal } from "../../../core/secrets/seal.ts";
+import { refuseEncryption } from "../../network/refuse-encryption.ts";
+import {
+  checkAccess,
+  checkGiven,
+  checkServers,
+  readExternalAccess,
+  refused,
+  splitAccess,
+  withAccess,
+} from "./external-datastore.ts";
+import { planConfigure } from "./plan.ts";
+
+export interface ConfigureOrder {
+  /** Only the keys to change, in their stored form. */
+  readonly change: ClusterConfig;
+  /** Report what would change, without changing it. */
+  readonly dryRun: boolean;
+  /** 0 = `usualTimeoutMs`. */
+  readonly timeoutMs: number;
+}
+
+/** Effect of a configuration on one node. */
+export interface NodeEffect {
+  readonly node: string;
+  /** Written or removed. */
+  readonly files: readonly string[];
+  /** Restarted, started or stopped. */
+  readonly services: readonly string[];
+}
+
+export interface ConfigureDeps {
+  readonly runner: Pick<Runner, "find" | "start">;
+  /** Throws before the node is a member. */
+  readonly self: () => LocalNode;
+  readonly connections: () => Connections;
+  readonly seal: () => Promise<Seal>;
+  readonly audit: Pick<Audit, "record">;
+  /** Effects on each node if this became the cluster's configuration. */
+  readonly preview: (config: ClusterConfig, signal: AbortSignal) => Promise<readonly NodeEffect[]>;
+  readonly now: () => number;
+}
+
+/** The one secret in the configuration. A preview shows that it changes. */
+const secretKey = "datastore.client-key";
+/** A change takes milliseconds, but may have to wait for another operation on this node. */
+const usualTimeoutMs = 60_000;
+const ceilingMs = 3_600_000;
+
+/** Changes the cluster's configuration. A request that changes nothing starts no operation. */
+export function createConfigure(deps: ConfigureDeps) {
+  /** When the certificates in use are not valid any more, the datastore is read with the new ones. */
+  async function readConfig(
+    change: ClusterConfig,
+    self: LocalNode,
+    seal: Seal,
+    signal: AbortSignal,
+  ): Promise<ClusterConfig> {
+    const read = async (datastore: Datastore): Promise<ClusterConfig> => {
+      const config = await createLedger(datastore).config(signal);
+      if (config !== undefined) return config;
+      throw new AppError("not-found", "cannot change the configuration: no cluster is recorded");
+    };
+    try {
+      return await read(await deps.connections().datastore());
+    } catch (error) {
+      signal.throwIfAborted();
+      const known = await readExternalAccess(self.config, self, seal);
+      const { given } = splitAccess(change, known);
+      if (self.spec.datastore.engine !== "external" || Object.keys(given).length === 0) throw error;
+      await using datastore = connectExternal(self.spec.datastore.endpoints, { ...known, ...given });
+      return await read(datastore).catch((again: unknown) => {
+        throw refused("certificates", `the datastore does not answer with the new ones: ${errorText(again)}`);
+      });
+    }
+  }
+
+  async function changed(order: ConfigureOrder, signal: AbortSignal) {
+    const self = deps.self();
+    const seal = await deps.seal();
+    const config = await readConfig(order.change, self, seal, signal);
+    refuseOtherType(order.change, config);
+    const known = await readExternalAccess(config, self, seal);
+    const { rest, given } = splitAccess(order.change, known);
+    const access = { ...known, ...given };
+    const [first] = Object.keys(given);
+    if (first !== undefined) checkGiven(first, access, self, new Date(deps.now()));
+    const datastore = first === undefined ? {} : { "external-access": sealAccess(access, seal) };
+    const change = { ...rest, datastore: { ...rest.datastore, ...datastore } };
+    const next = mergeClusterConfig(config, change);
+    if (self.kubernetes && isEncrypted(next) && !isEncrypted(config)) {
+      await refuseEncryption(await deps.connections().kube(), signal);
+    }
+    await checkServers({ before: config, after: next }, access, self, signal);
+    if (first !== undefined) {
+      const servers = next.datastore["external-servers"] ?? self.spec.datastore.endpoints;
+      await checkAccess(servers, access, self.clusterId, signal);
+    }
+    return { change, next, differences: configDifferences(withAccess(config, known), withAccess(next, access)) };
+  }
+
+  async function begin(
+    order: ConfigureOrder,
+    { requestId, caller, until, signal }: Asked & Deadline,
+  ): Promise<OperationRun | undefined> {
+    const { change, differences } = await changed(order, signal);
+    if (differences.length === 0) {
+      // A configuration that kept a service from starting is tried again.
+      await createRefusedConfig(await deps.connections().datastore()).clear(signal);
+      return undefined;
+    }
+    const plan = planConfigure({ change, until, id: requestId });
+    const run = deps.runner.start(plan, { timeoutMs: Math.max(until - deps.now(), 0) });
+    const details = { keys: differences.map(({ key }) => key).join(", ") };
+    recordAudit(deps.audit, caller, { action: "cluster.configure", details }, run.result);
+    return run;
+  }
+
+  async function preview(order: ConfigureOrder, signal: AbortSignal): Promise<UpdateClusterConfigResponse> {
+    const { next, differences } = await changed(order, signal);
+    const effects = differences.length === 0 ? [] : await deps.preview(next, signal);
+    return {
+      changes: differences.map((difference) => (difference.key === secretKey ? withoutValues(difference) : difference)),
+      effects: effects.map(({ node, files, services }) => ({ node, files: [...files], services: [...services] })),
+    };
+  }
+
+  const asked = oncePerRequest<UpdateClusterConfigResponse>(deps.runner, () => ({}));
+  return (order: ConfigureOrder, by: Asked): DeferredRun<UpdateClusterConfigResponse> => {
+    const timeoutMs = Math.min(order.timeoutMs || usualTimeoutMs, ceilingMs);
+    const signal = AbortSignal.timeout(timeoutMs);
+    const until = deps.now() + timeoutMs;
+    if (order.dryRun) return { id: by.requestId, events: nothing(), result: preview(order, signal) };
+    const { requestId } = by;
+    return asked.run(requestId, (tell) =>
+      startWhenIdle(() => begin(order, { ...by, until, signal }), { kind: "configure", requestId, signal, tell }),
+    );
+  };
+}
+
+interface Deadline {
+  readonly until: number;
+  readonly signal: AbortSignal;
+}
+
+export interface Asked {
+  readonly requestId: string;
+  readonly caller: Actor;
+}
+
+function withoutValues({ key, old, new: next }: ConfigDifference): ConfigDifference {
+  const hidden = "(not shown)";
+  return { key, ...(old === undefined ? {} : { old: hidden }), ...(next === undefined ? {} : { new: hidden }) };
+}
+
+async function* nothing(): AsyncGenerator<never> {}

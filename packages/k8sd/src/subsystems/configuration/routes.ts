@@ -1,0 +1,47 @@
+import type { UpdateClusterConfigRequest } from "@k8sd/api-types";
+import { errorReport, errorText } from "@k8sd/lib/app-error.ts";
+import { toMs } from "@k8sd/lib/duration.ts";
+import { datastoreFromUserFacing, fromUserFacing, wrongTypePrefix } from "../../core/config/user-facing.ts";
+import { answers, starts } from "../../core/http/endpoint.ts";
+import { always, type FailureRule, orBadRequest } from "../../core/http/errors.ts";
+import type { ConfigureOrder } from "./change/configure.ts";
+
+/** The contract answers 500 for a change that cannot be merged, and clients match its text up to the remedy. */
+const configureFailure: FailureRule = (error) => {
+  if (error.message.startsWith(wrongTypePrefix)) {
+    return { status: 400, message: `failed to parse datastore config: ${errorReport(error)}` };
+  }
+  const transaction = "database transaction to update cluster configuration failed: ";
+  const merge = "failed to update cluster configuration: failed to merge new cluster configuration options: ";
+  const remedy = error.remedy === undefined ? "" : `. ${error.remedy}`;
+  return {
+    status: 500,
+    message: `${transaction}${error.kind === "invalid" ? merge : ""}${errorText(error)}${remedy}`,
+  };
+};
+
+export const clusterConfig = [
+  answers("clusterConfig", ({ domain, signal }) => domain.clusterConfig(signal), {
+    failure: always(500, "failed to retrieve cluster configuration: "),
+  }),
+
+  starts(
+    "updateClusterConfig",
+    ({ domain, requestId, caller }, request) => domain.configure(toOrder(request), { requestId, caller }),
+    { failure: configureFailure, unreadable: "failed to decode request: " },
+  ),
+
+  answers("kubeconfig", async ({ domain, signal }, { server }) => ({
+    kubeconfig: await domain.kubeconfig(server, signal),
+  })),
+];
+
+function toOrder({
+  config = {},
+  datastore = {},
+  timeout,
+  "dry-run": dryRun,
+}: UpdateClusterConfigRequest): ConfigureOrder {
+  const change = orBadRequest(() => fromUserFacing(config), "invalid configuration: ");
+  return { change: { ...change, datastore: datastoreFromUserFacing(datastore) }, dryRun, timeoutMs: toMs(timeout) };
+}

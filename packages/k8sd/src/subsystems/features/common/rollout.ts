@@ -1,0 +1,104 @@
+import { isKind } from "@k8sd/lib/app-error.ts";
+import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import {
+  type Condition,
+  type KubeObject,
+  type ObjectMeta,
+  type Pod,
+  pods,
+  type Resource,
+} from "../../../core/kube/resources.ts";
+
+export interface WorkloadRef {
+  readonly kind: "Deployment" | "DaemonSet";
+  readonly namespace: string;
+  readonly name: string;
+}
+
+interface Workload extends KubeObject {
+  readonly metadata?: ObjectMeta & { readonly generation?: number };
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly selector?: { readonly matchLabels?: Readonly<Record<string, string>> };
+  };
+  readonly status?: {
+    /** The generation that the other fields describe. */
+    readonly observedGeneration?: number;
+    /** Of a Deployment. */
+    readonly replicas?: number;
+    readonly updatedReplicas?: number;
+    readonly availableReplicas?: number;
+    /** Of a DaemonSet. */
+    readonly desiredNumberScheduled?: number;
+    readonly updatedNumberScheduled?: number;
+    readonly numberAvailable?: number;
+  };
+}
+
+interface StartingPod extends Pod {
+  readonly status?: Pod["status"] & {
+    readonly containerStatuses?: readonly {
+      readonly image?: string;
+      readonly ready?: boolean;
+      readonly state?: { readonly waiting?: { readonly reason?: string; readonly message?: string } };
+    }[];
+  };
+}
+
+const workloads: { readonly [K in WorkloadRef["kind"]]: Resource<Workload> } = {
+  Deployment: { api: "/apis/apps/v1", plural: "deployments", namespaced: true },
+  DaemonSet: { api: "/apis/apps/v1", plural: "daemonsets", namespaced: true },
+};
+type Reader = Pick<KubeClient, "get" | "list">;
+
+const startingPods: Resource<StartingPod> = { api: pods.api, plural: pods.plural, namespaced: true };
+
+/**
+ * Explains why a workload does not run, or still runs its previous version. Some missing Pods are no problem: a node may be down.
+ * @returns undefined when there is no problem
+ */
+export async function rolloutProblem(kube: Reader, ref: WorkloadRef, signal: AbortSignal): Promise<string | undefined> {
+  const workload = await readWorkload(kube, ref, signal);
+  if (workload === undefined) return `${ref.kind} ${ref.name} does not exist yet`;
+  if (isRolledOut(ref.kind, workload)) return undefined;
+  const labels = Object.entries(workload.spec?.selector?.matchLabels ?? {}).map((pair) => pair.join("="));
+  const { namespace } = ref;
+  const { items } = await kube.list(startingPods, { namespace, labelSelector: labels.join(","), signal });
+  return items.map(startProblem).find((problem) => problem !== undefined) ?? `${ref.name} is starting`;
+}
+
+async function readWorkload(
+  kube: Reader,
+  { kind, namespace, name }: WorkloadRef,
+  signal: AbortSignal,
+): Promise<Workload | undefined> {
+  try {
+    return await kube.get(workloads[kind], { namespace, name }, { signal });
+  } catch (error) {
+    if (isKind(error, "not-found")) return undefined;
+    throw error;
+  }
+}
+
+function isRolledOut(kind: WorkloadRef["kind"], { metadata, spec, status = {} }: Workload): boolean {
+  if ((status.observedGeneration ?? 0) < (metadata?.generation ?? 0)) return false;
+  if (kind === "DaemonSet") {
+    const { desiredNumberScheduled: wanted = 0, updatedNumberScheduled = 0, numberAvailable = 0 } = status;
+    return wanted > 0 && updatedNumberScheduled >= wanted && numberAvailable > 0;
+  }
+  const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status;
+  return updatedReplicas >= (spec?.replicas ?? 1) && replicas <= updatedReplicas && availableReplicas > 0;
+}
+
+function startProblem({ status }: StartingPod): string | undefined {
+  const scheduled = status?.conditions?.find(({ type }: Condition) => type === "PodScheduled");
+  if (scheduled?.status === "False") return `no node can run its Pod: ${scheduled.message ?? ""}`;
+  for (const { image = "", state } of status?.containerStatuses ?? []) {
+    const { reason = "", message = "" } = state?.waiting ?? {};
+    if (/^(ErrImagePull|ImagePullBackOff|ErrImageNeverPull)$/.test(reason)) {
+      return `cannot pull ${image}. Let the nodes reach its registry, or import an archive of the image on each node.`;
+    }
+    if (reason !== "" && reason !== "ContainerCreating" && reason !== "PodInitializing") return `${reason}: ${message}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,207 @@
+import { randomUUID } from "node:crypto";
+import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import { errorReport } from "@k8sd/lib/app-error.ts";
+import { withDeadline } from "@k8sd/lib/wait.ts";
+import type { Logger } from "pino";
+import { type ImageDigests, readImageDigests, withDigests } from "../../core/components/image-digests.ts";
+import { applyDefaults } from "../../core/config/defaults.ts";
+import { withDnsAddress } from "../../core/config/dns-address.ts";
+import type { KubeClient } from "../../core/kube/kube-client.ts";
+import type { Manifest } from "../../core/kube/resources.ts";
+import { createLedger } from "../../core/ledger/ledger.ts";
+import { isTaken, withClusterLock } from "../../core/ledger/lock.ts";
+import type { KnownConfig } from "../../core/node/cluster-config.ts";
+import { type Reconciler, runReconciler } from "../../core/operations/controller.ts";
+import { allFeatures, retiredFeatures } from "./all-features.ts";
+import { applyFeature, readTypes } from "./apply-feature.ts";
+import { marked } from "./common/compare-object.ts";
+import type { Feature, Observation } from "./common/feature.ts";
+import { createFeatureRecords, type FeatureRecords, type FeatureState } from "./common/records.ts";
+import { readFacts } from "./read-facts.ts";
+
+export interface FeaturesDeps {
+  readonly config: Pick<KnownConfig, "current">;
+  readonly datastore: () => Promise<Datastore>;
+  readonly kube: () => Promise<KubeClient>;
+  /** Directory with the features' type definitions, and the digests of their images. */
+  readonly manifests: string;
+  readonly log: Logger;
+  readonly now: () => number;
+  /** False while another control plane has to keep the features, during an upgrade. */
+  readonly isTurn: (signal: AbortSignal) => Promise<boolean>;
+  /** These differ only in tests. */
+  readonly features?: readonly Feature[];
+  readonly retired?: readonly string[];
+}
+
+/** Another control plane takes over within this time and that of the lock. */
+const takeOverMs = 5_000;
+/** Longer than a restart of the API server. */
+const awayMs = 30_000;
+/** Looks only at this node's copy of the configuration. */
+const lookMs = 500;
+/** An object that was changed or deleted by hand is restored within this time. */
+const calmMs = 30_000;
+/** While a feature starts, the interval grows between these. */
+const [firstMs, lastMs] = [500, 15_000];
+const observeMs = 10_000;
+
+/**
+ * Keeps the features as the configuration says, from one control plane at a time. Each feature has a loop of its own, so that one
+ * that fails does not hold up the others.
+ */
+export function createFeatures(deps: FeaturesDeps): Reconciler {
+  const features = deps.features ?? allFeatures;
+  const run = async (held: AbortSignal): Promise<void> => {
+    deps.log.info("Keeping the features from this node");
+    const yielded = new AbortController();
+    const loops = [
+      ...features.map((feature) => keepFeature(feature, deps)),
+      removeRetired(deps),
+      watchTurn(deps, () => yielded.abort()),
+    ];
+    const signal = AbortSignal.any([held, yielded.signal]);
+    await Promise.all(loops.map((loop) => runReconciler(loop, deps.log, signal)));
+  };
+  return {
+    name: "features",
+    reconcile: async (signal) => {
+      if (!(await isReady(await deps.kube(), signal))) return lookMs;
+      if (!(await deps.isTurn(signal))) return takeOverMs;
+      // With the caller's signal, the lock would expire instead of being released when k8sd stops.
+      const lock = { name: "features", signal: new AbortController().signal, waitMs: 0 };
+      try {
+        await withClusterLock(await deps.datastore(), lock, (held) => run(AbortSignal.any([signal, held])));
+      } catch (error) {
+        if (!isTaken(error)) throw error;
+      }
+      return takeOverMs;
+    },
+  };
+}
+
+/** Lets another control plane continue during an upgrade, and when the API server of this one does not return. */
+function watchTurn({ kube, isTurn }: Pick<FeaturesDeps, "kube" | "isTurn">, yieldLock: () => void): Reconciler {
+  let readyAt = performance.now();
+  return {
+    name: "turn for features",
+    reconcile: async (signal) => {
+      if (!(await isTurn(signal))) yieldLock();
+      if (await isReady(await kube(), signal)) readyAt = performance.now();
+      else if (performance.now() - readyAt > awayMs) yieldLock();
+      return takeOverMs;
+    },
+  };
+}
+
+function keepFeature(feature: Feature, deps: FeaturesDeps): Reconciler {
+  let seen: unknown;
+  let lookedAt = Number.NEGATIVE_INFINITY;
+  let pauseMs = calmMs;
+  let types: readonly Manifest[] | undefined;
+  let digests: ImageDigests | undefined;
+  const compared = new Set<string>();
+
+  /** @returns true when there is nothing to wait for */
+  async function keep(records: FeatureRecords, signal: AbortSignal): Promise<boolean> {
+    // Reads the ledger, because this node's copy may be older than what another control plane has applied.
+    const stored = await createLedger(await deps.datastore()).config(signal);
+    const kube = await deps.kube();
+    if (stored === undefined || !(await isReady(kube, signal))) return false;
+    const config = withDnsAddress(applyDefaults(stored));
+    if (!feature.enabled(config)) {
+      compared.clear();
+      const gone = await applyFeature(feature.name, [], { kube, records, compared }, signal);
+      await recordState(feature, undefined, { records, now: deps.now }, signal);
+      return gone;
+    }
+    const facts = { config, ...(await readFacts(kube, signal)) };
+    types ??= (await readTypes(deps.manifests, feature.typeDefinitions ?? [])).map(markedFor(feature));
+    digests ??= await readImageDigests(deps.manifests);
+    const wanted = [...types, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
+    await feature.refuse?.(kube, signal);
+    const gone = await applyFeature(feature.name, wanted, { kube, records, compared }, signal);
+    const observation = await feature.observe(facts, kube, withDeadline(signal, observeMs));
+    if (feature.name === "dns" && observation.working && !stored.kubelet["cluster-dns"]) {
+      // After an upgrade. Until now, Pods used the name servers of their machines.
+      await createLedger(await deps.datastore()).changeConfig({ id: randomUUID(), next: withDnsAddress }, signal);
+    }
+    await recordState(feature, observation, { records, now: deps.now }, signal);
+    return gone && observation.working;
+  }
+
+  return {
+    name: `feature ${feature.name}`,
+    reconcile: async (signal) => {
+      const known = deps.config.current();
+      if (known === seen && performance.now() - lookedAt < pauseMs) return lookMs;
+      const records = createFeatureRecords(await deps.datastore());
+      const done = await keep(records, signal).catch(async (error: unknown) => {
+        signal.throwIfAborted();
+        compared.clear();
+        // The API server went away meanwhile, which tells nothing of the feature.
+        if (!(await isReady(await deps.kube(), signal))) return false;
+        const observation = { working: false, reason: errorReport(error) } as const;
+        await recordState(feature, observation, { records, now: deps.now }, signal);
+        throw error;
+      });
+      const isNew = known !== seen || pauseMs === calmMs;
+      pauseMs = done ? calmMs : isNew ? firstMs : Math.min(pauseMs * 1.5, lastMs);
+      seen = known;
+      lookedAt = performance.now();
+      return lookMs;
+    },
+  };
+}
+
+function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Reconciler {
+  return {
+    name: "retired features",
+    reconcile: async (signal) => {
+      const records = createFeatureRecords(await deps.datastore());
+      const kube = await deps.kube();
+      for (const feature of retired) await applyFeature(feature, [], { kube, records, compared: new Set() }, signal);
+      return calmMs;
+    },
+  };
+}
+
+/** Also replaces the images in templates that a ConfigMap holds as text. */
+const pinned = (objects: readonly Manifest[], digests: ImageDigests): readonly Manifest[] =>
+  JSON.parse(JSON.stringify(objects), (_key, value: unknown) =>
+    typeof value === "string" ? withDigests(value, digests) : value,
+  ) as Manifest[];
+
+const markedFor =
+  ({ name }: Feature) =>
+  (manifest: Manifest): Manifest =>
+    marked(manifest, name);
+
+async function isReady(kube: KubeClient, signal: AbortSignal): Promise<boolean> {
+  return kube.raw("/readyz", { signal }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Writes only what differs. Undefined for a disabled feature. */
+async function recordState(
+  { name, version }: Feature,
+  observation: Observation | undefined,
+  { records, now }: { readonly records: FeatureRecords; readonly now: () => number },
+  signal: AbortSignal,
+): Promise<void> {
+  const seen = await records.read(name, signal);
+  const before = seen?.value.state;
+  if (observation === undefined) {
+    if (seen !== undefined && before !== undefined) {
+      await records.write({ feature: name, objects: seen.value.objects }, seen, signal);
+    }
+    return;
+  }
+  const { working } = observation;
+  const message = working ? observation.message : `not ready: ${observation.reason.replaceAll(/\s+/g, " ")}`;
+  if (before?.working === working && before.message === message && before.version === version) return;
+  const state: FeatureState = { working, message, version, at: now() };
+  await records.write({ feature: name, objects: seen?.value.objects ?? [], state }, seen, signal);
+}

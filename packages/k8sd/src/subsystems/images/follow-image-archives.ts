@@ -1,0 +1,138 @@
+import { createWriteStream } from "node:fs";
+import { rename, rm } from "node:fs/promises";
+import { join, relative } from "node:path";
+import { pipeline } from "node:stream/promises";
+import type { ArchiveProgress, ImagesReport, ImagesReportResponse } from "@k8sd/api-types";
+import { AppError, errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { exists, namesIn, sizeIfThere } from "@k8sd/lib/read-file.ts";
+import { ensureDirectory, syncDirectory } from "@k8sd/lib/write-file.ts";
+import type { Host } from "../../core/host/host.ts";
+import { conflictsError } from "../../core/host/preflight.ts";
+import type { Notices } from "../../core/node/notices.ts";
+import type { Reconciler } from "../../core/operations/controller.ts";
+import type { PeerClient } from "../../core/peers/client.ts";
+import { spaceFor } from "./executors.ts";
+import { readImageArchive } from "./image-archive.ts";
+import { type FailedImports, isDue } from "./import-images.ts";
+import { type ImportedArchives, readImportedArchives } from "./imported-archives.ts";
+import { partPath, sharedPath } from "./plan.ts";
+
+export interface ImageFollowerDeps {
+  readonly host: Pick<Host, "paths" | "preflight">;
+  readonly notices: Pick<Notices, "set">;
+  /** What could not be imported. */
+  readonly failed: FailedImports;
+  /** Tells how far this node is, and learns which archives it should have. */
+  readonly report: (report: ImagesReport, signal: AbortSignal) => Promise<ImagesReportResponse>;
+  /** Reads an archive of another control plane. */
+  readonly fetch: PeerClient["archive"];
+  /** True while an operation changes the node. */
+  readonly isBusy: () => boolean;
+  /** Between two looks for new archives. */
+  readonly idleMs: number;
+}
+
+type Archive = ImagesReportResponse["archives"][number];
+
+/** While an archive is fetched or imported. */
+const pendingMs = 1_000;
+const retryMs = 30_000;
+const condition = "ImagesImported";
+
+/** Fetches the cluster's image archives that this node does not have, for the controller that imports archives. */
+export function createImageFollower(deps: ImageFollowerDeps): Reconciler {
+  const { paths, preflight } = deps.host;
+  const directory = paths.sharedImages;
+  /** Archives that could not be fetched, by ID. */
+  const problems = new Map<string, { readonly reason: string; readonly at: number }>();
+  const isRecent = ({ at }: { readonly at: number }): boolean => Date.now() - at <= retryMs;
+  let wanted: readonly Archive[] = [];
+
+  async function progressOf({ id }: Archive, imported: ImportedArchives): Promise<ArchiveProgress> {
+    const path = sharedPath(directory, id);
+    if (!(await exists(path))) {
+      const problem = problems.get(id);
+      if (problem === undefined) return { state: "copying" };
+      return { state: isRecent(problem) ? "failed" : "copying", reason: problem.reason };
+    }
+    const name = relative(paths.images, path);
+    if (imported.has(name)) return { state: "imported" };
+    const failure = deps.failed.get(name);
+    if (failure === undefined) return { state: "importing" };
+    return { state: isDue(name, failure) ? "importing" : "failed", reason: failure.reason.slice(0, 1_000) };
+  }
+
+  async function report(signal: AbortSignal): Promise<Readonly<Record<string, ArchiveProgress>>> {
+    const imported = await readImportedArchives(paths);
+    const states = await Promise.all(
+      wanted.map(async (archive) => [archive.id, await progressOf(archive, imported)] as const),
+    );
+    const archives = Object.fromEntries(states);
+    wanted = (await deps.report({ archives }, signal)).archives;
+    for (const id of problems.keys()) if (!wanted.some((archive) => archive.id === id)) problems.delete(id);
+    const reasons = states.flatMap(([, { reason }]) => reason ?? []);
+    const message = `This node does not have all images of the cluster: ${reasons[0]}. It tries again.`;
+    deps.notices.set(condition, reasons.length === 0 ? undefined : { reason: "Failed", message, harmless: true });
+    return archives;
+  }
+
+  /** @param missing bytes of all archives that this node has not imported yet */
+  async function fetch({ id, bytes }: Archive, missing: number, signal: AbortSignal): Promise<void> {
+    await ensureDirectory(directory, 0o700);
+    const part = partPath(directory, id);
+    const before = (await sizeIfThere(part)) ?? 0;
+    const conflicts = await preflight.system({ freeDisk: spaceFor(Math.max(missing - before, 0), paths) }, signal);
+    if (conflicts.length > 0) throw conflictsError("fetch images", conflicts);
+    if (before < bytes) {
+      const content = await deps.fetch(id, before, signal);
+      await pipeline(content, createWriteStream(part, { flags: "a", mode: 0o600, flush: true }), { signal });
+    }
+    const found = await readImageArchive(part, signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      return { id: errorText(error) };
+    });
+    if (found.id !== id) {
+      await rm(part, { force: true });
+      throw new AppError("unavailable", "cannot fetch images: the copy differs from the original");
+    }
+    await rename(part, sharedPath(directory, id));
+    await syncDirectory(directory);
+  }
+
+  return {
+    name: "image-archives",
+    reconcile: async (signal) => {
+      const files = await namesIn(directory);
+      // An import copies its archives before it adds them to the list.
+      const mayRemove = !deps.isBusy();
+      let states: Awaited<ReturnType<typeof report>>;
+      try {
+        states = await report(signal);
+      } catch (error) {
+        // A control plane of an earlier version has no archives.
+        if (isKind(error, "not-found")) return deps.idleMs;
+        throw error;
+      }
+      const isWanted = (file: string): boolean => wanted.some(({ id }) => file.includes(id));
+      for (const file of files) if (mayRemove && !isWanted(file)) await rm(join(directory, file), { force: true });
+      const missing = wanted
+        .filter(({ id }) => states[id]?.state !== "imported")
+        .reduce((sum, { bytes }) => sum + bytes, 0);
+      for (const archive of wanted) {
+        const problem = problems.get(archive.id);
+        if (problem !== undefined && isRecent(problem)) continue;
+        if (await exists(sharedPath(directory, archive.id))) continue;
+        try {
+          await fetch(archive, missing, signal);
+          problems.delete(archive.id);
+        } catch (error) {
+          signal.throwIfAborted();
+          problems.set(archive.id, { reason: errorText(error).slice(0, 1_000), at: Date.now() });
+        }
+        return 0;
+      }
+      const isSettled = wanted.every(({ id }) => states[id]?.state === "imported");
+      return isSettled ? deps.idleMs : pendingMs;
+    },
+  };
+}

@@ -1,0 +1,48 @@
+import { stat } from "node:fs/promises";
+import { join } from "node:path";
+import type { Paths } from "../../core/host/paths.ts";
+import type { NodeContext } from "../../core/node/context.ts";
+import type { LocalNode } from "../../core/node/record.ts";
+import { withPathsOf } from "../../core/node/spec.ts";
+import type { Reconciler } from "../../core/operations/controller.ts";
+import { archivesIn, type FailedImports, importImages } from "./import-images.ts";
+
+/** Pods that need a missing image try again within five minutes. */
+const lookMs = 60_000;
+/** Between two looks for new files. */
+const glanceMs = 2_000;
+const failedMs = 10_000;
+
+/**
+ * Imports new image archives, and deleted images of an archive.
+ * @param failed tells others what could not be imported
+ */
+export function createImageKeeper(
+  node: () => Pick<LocalNode, "spec">,
+  { host, log }: Pick<NodeContext, "host" | "log">,
+  failed: FailedImports = new Map(),
+): Reconciler {
+  let last: { readonly files: string; readonly at: number } | undefined;
+  return {
+    name: "images",
+    reconcile: async (signal) => {
+      const machine = withPathsOf(node(), host);
+      const files = await describeFiles(machine.paths);
+      const isKnown = last?.files === files && performance.now() - last.at < lookMs;
+      if (isKnown && failed.size === 0) return glanceMs;
+      await importImages(machine, log, signal, failed);
+      last = { files, at: performance.now() };
+      return failed.size === 0 ? glanceMs : failedMs;
+    },
+  };
+}
+
+async function describeFiles(paths: Paths): Promise<string> {
+  const files = await Promise.all(
+    (await archivesIn(paths)).map(async (path) => {
+      const { size, mtimeMs } = await stat(join(paths.images, path)).catch(() => ({ size: 0, mtimeMs: 0 }));
+      return [path, size, mtimeMs];
+    }),
+  );
+  return JSON.stringify(files);
+}

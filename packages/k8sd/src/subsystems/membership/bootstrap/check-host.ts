@@ -1,0 +1,83 @@
+import { splitHostPort } from "@k8sd/lib/address.ts";
+import { exists } from "@k8sd/lib/read-file.ts";
+import { enabledComponents } from "../../../core/components/all-components.ts";
+import type { NodeSpec } from "../../../core/components/component.ts";
+import { snapshotterOf } from "../../../core/components/containerd-config.ts";
+import { portNeeds } from "../../../core/components/ports.ts";
+import { isEncrypted } from "../../../core/config/encryption.ts";
+import type { Conflict, Host, PortNeed } from "../../../core/host/host.ts";
+import { foreignFiles } from "../../../core/node/create-files.ts";
+import type { LocalNode } from "../../../core/node/record.ts";
+import { meshPort } from "../../../core/peers/mesh-members.ts";
+import type { SuppliedPki } from "../../../core/pki/supplied.ts";
+import { findWireguardObstacle } from "../../network/routing/wireguard.ts";
+import { externalConflicts } from "./external.ts";
+import { nodeFiles } from "./node-files.ts";
+
+/** Space for programs, images and a log. */
+const neededDiskBytes = 1024 ** 3;
+
+/** Finds reasons why this machine cannot run the node. Changes nothing. */
+export async function findConflicts(
+  node: { readonly input: LocalNode; readonly services: readonly string[]; readonly secret: SuppliedPki },
+  host: Pick<Host, "paths" | "preflight" | "run">,
+  signal: AbortSignal,
+): Promise<readonly Conflict[]> {
+  const { input, services: names } = node;
+  const { spec } = input;
+  const { paths } = host;
+  const components = enabledComponents(spec).filter((component) => names.includes(component.name));
+  const rendered = components.map((component) => component.render(spec));
+  const programs = rendered.map(({ service }) => service.program);
+  const needed = rendered.flatMap(({ directories }) => directories.map(({ path }) => path));
+  const data = [paths.datastore, paths.etcd].filter((path) => needed.includes(path));
+  const directories = [...needed, ...(input.kubernetes ? [paths.cniBin, spec.paths.kubeletRoot] : [])];
+  const conflicts = await Promise.all([
+    host.preflight.ports(portsOf(spec, names), signal),
+    host.preflight.emptyDirectories([paths.pki, ...data], signal),
+    input.kubernetes ? host.preflight.emptyDirectories([spec.paths.containerd.stateDir], signal) : [],
+    input.kubernetes ? host.preflight.containers({ plugins: paths.cniBin, images: overlaysOf(spec) }, signal) : [],
+    input.kubernetes && isEncrypted(input.config) ? encryptionConflicts(host, signal) : [],
+    host.preflight.programs([paths.runService, ...programs], signal),
+    host.preflight.system({ freeDisk: [{ path: paths.snapCommon, bytes: neededDiskBytes }], directories }, signal),
+    input.via === undefined ? externalConflicts(spec, node.secret, signal) : [],
+    existing([...nodeFiles(input, components).map((file) => file.path), ...Object.values(paths.kubeconfig)]).then(
+      foreignFiles,
+    ),
+  ]);
+  return conflicts.flat();
+}
+
+async function encryptionConflicts(host: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<Conflict[]> {
+  const reason = await findWireguardObstacle(host, signal);
+  if (reason === undefined) return [];
+  const message = `this machine cannot encrypt the packets of Pods: ${reason}`;
+  return [{ field: "network.encryption", message, remedy: "Install what is missing." }];
+}
+
+/** Directory for overlays; undefined when the user chose another snapshotter. */
+function overlaysOf({ extraContainerdConfig, paths }: NodeSpec): string | undefined {
+  const chosen = snapshotterOf(extraContainerdConfig);
+  return chosen === undefined || chosen === "overlayfs" ? paths.containerd.rootDir : undefined;
+}
+
+/** Ports of the node's services and of k8sd itself, for its API and the mesh. */
+function portsOf(spec: NodeSpec, services: readonly string[]): readonly PortNeed[] {
+  const listener = splitHostPort(spec.k8sdAddress);
+  const own: PortNeed[] =
+    listener === undefined
+      ? []
+      : [listener.port, meshPort(spec.k8sdAddress)].map((port) => ({
+          port,
+          address: listener.host,
+          protocol: "tcp",
+          service: "k8sd",
+          field: "address",
+        }));
+  return [...portNeeds(spec, services), ...own];
+}
+
+export async function existing(paths: readonly string[]): Promise<readonly string[]> {
+  const found = await Promise.all(paths.map(exists));
+  return paths.filter((_path, index) => found[index]);
+}

@@ -1,0 +1,52 @@
+import { dirname } from "node:path";
+import { ensureDirectory, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
+import type { ClusterConfig } from "../../core/config/types.ts";
+import type { Host } from "../../core/host/host.ts";
+import {
+  findNameServers,
+  missingNameServers,
+  renderForward,
+  renderResolvConf,
+  withUpstream,
+} from "../../core/host/name-servers.ts";
+import type { Notices } from "../../core/node/notices.ts";
+import type { Self } from "../../core/node/record.ts";
+import type { Reconciler } from "../../core/operations/controller.ts";
+
+export interface NameServersDeps {
+  readonly host: Pick<Host, "paths">;
+  readonly notices: Pick<Notices, "set">;
+  /** Undefined until this node is a member. */
+  readonly member: () => Self | undefined;
+  /** The cluster's configuration, where this node knows it. */
+  readonly config: () => ClusterConfig | undefined;
+}
+
+/** A laptop changes its network; kubelet reads the file for each new Pod. */
+const periodMs = 5_000;
+
+/** Keeps the resolv.conf for Pods, and CoreDNS's upstream servers, up to date with the machine's name servers. */
+export function createNameServers({ host, notices, member, config }: NameServersDeps): Reconciler {
+  return {
+    name: "name-servers",
+    reconcile: async () => {
+      const node = member()?.node;
+      const known = config() ?? node?.config;
+      const upstream = known?.dns["upstream-nameservers"] ?? [];
+      const machine = await findNameServers(host.paths.root);
+      const found = withUpstream(machine, upstream);
+      await writeFileIfChanged({ path: host.paths.resolvConf, content: renderResolvConf(found), mode: 0o644 });
+      const forward = renderForward(machine, upstream, known?.kubelet["cluster-dns"]);
+      await ensureDirectory(dirname(host.paths.dnsForward), 0o755);
+      await writeFileIfChanged({ path: host.paths.dnsForward, content: forward, mode: 0o644 });
+      // This argument of the user names another file.
+      const isOurs = node?.spec.extraArgs.kubelet?.["--resolv-conf"] === undefined;
+      const message = node !== undefined && isOurs ? missingNameServers(found) : undefined;
+      notices.set(
+        "PodsHaveNameServers",
+        message === undefined ? undefined : { reason: "OnlyLocal", message, harmless: true },
+      );
+      return periodMs;
+    },
+  };
+}

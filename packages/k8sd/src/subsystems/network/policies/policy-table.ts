@@ -1,0 +1,152 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { exists } from "@k8sd/lib/read-file.ts";
+import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import type { NodeSpec } from "../../../core/components/component.ts";
+import type { Host } from "../../../core/host/host.ts";
+import type { NetworkPolicy } from "../../../core/kube/resources.ts";
+import { checkTable, hasTable, ownTables, replaceTable } from "../firewall/nft-table.ts";
+import { type PolicyFacts, renderPolicies } from "./policy-rules.ts";
+
+const closedChain = "until-policies-are-known";
+
+type Spec = Pick<NodeSpec, "name" | "paths" | "network">;
+
+/** A policy whose rules the kernel or `nft` does not take. */
+export interface RefusedPolicy {
+  /** NAMESPACE/NAME */
+  readonly name: string;
+  readonly reason: string;
+}
+
+/** The kernel's table with the rules of NetworkPolicies. */
+export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
+  /** Undefined while the rules of an earlier start may be there. */
+  let written: string | undefined;
+  /** By the text of the policy, so that a changed one is tried again. */
+  let refused: ReadonlyMap<string, RefusedPolicy> = new Map();
+  /** True while the Pods wait for the policies. */
+  let isClosed = false;
+  /** Tells the next start of the machine, which deletes all rules, that there are policies. */
+  const marker = (): string => join(spec().paths.cniState, "has-network-policies");
+
+  async function put(rules: string, signal: AbortSignal): Promise<void> {
+    if (rules === written && (rules === "" || (await hasTable(ownTables.policies, host, signal)))) return;
+    const isFirst = written === undefined || written === "";
+    if (rules !== "" && isFirst) await writeFileAtomic({ path: marker(), content: "", mode: 0o600 });
+    await replaceTable(ownTables.policies, rules, host, signal);
+    isClosed = false;
+    if (rules === "") await rm(marker(), { force: true });
+    written = rules;
+  }
+
+  async function findRefused(facts: PolicyFacts, signal: AbortSignal): Promise<ReadonlyMap<string, RefusedPolicy>> {
+    const found = new Map<string, RefusedPolicy>();
+    for (const policy of facts.policies) {
+      const rules = renderPolicies(spec().name, { ...facts, policies: [policy] });
+      if (rules === "") continue;
+      try {
+        await checkTable(ownTables.policies, rules, host, signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        const { namespace = "", name = "" } = policy.metadata ?? {};
+        found.set(JSON.stringify(policy), { name: `${namespace}/${name}`, reason: errorText(error) });
+      }
+    }
+    return found;
+  }
+
+  return {
+    /**
+     * Applies all policies. One that is refused allows nothing, and does not keep the others from being applied.
+     * @returns the refused ones
+     */
+    write: async (facts: PolicyFacts, signal: AbortSignal): Promise<readonly RefusedPolicy[]> => {
+      const putWithout = async (known: typeof refused): Promise<readonly RefusedPolicy[]> => {
+        const policies = facts.policies.map((policy) => (known.has(JSON.stringify(policy)) ? emptied(policy) : policy));
+        await put(renderPolicies(spec().name, { ...facts, policies }), signal);
+        refused = known;
+        return [...known.values()];
+      };
+      try {
+        return await putWithout(new Map());
+      } catch (error) {
+        signal.throwIfAborted();
+        if (isKind(error, "not-found") || isKind(error, "timeout")) throw error;
+        const current = new Set(facts.policies.map((policy) => JSON.stringify(policy)));
+        const still = new Map([...refused].filter(([text]) => current.has(text)));
+        if (still.size > 0) {
+          try {
+            return await putWithout(still);
+          } catch {
+            signal.throwIfAborted();
+            // Another policy is refused too.
+          }
+        }
+        const found = await findRefused(facts, signal);
+        if (found.size === 0) throw error;
+        return await putWithout(found);
+      }
+    },
+
+    clear: async (signal: AbortSignal): Promise<void> => {
+      try {
+        await put("", signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        if (isClosed) throw error;
+        // Without policies, nobody misses the program.
+        written = "";
+      }
+    },
+
+    /**
+     * After a start of the machine, closes the Pods of this node until the policies are known.
+     * @returns false when there is nothing to close
+     */
+    close: async (signal: AbortSignal): Promise<boolean> => {
+      if (written !== undefined || !(await exists(marker()))) return false;
+      if (await hasTable(ownTables.policies, host, signal)) {
+        // The process before may have closed them and ended.
+        const argv = ["nft", "list", "chain", "inet", ownTables.policies, closedChain];
+        isClosed = (await host.run(argv, { signal, okExitCodes: [1] })).exitCode === 0;
+        return isClosed;
+      }
+      await replaceTable(ownTables.policies, closedPods(spec().network.nodePodCidrs), host, signal);
+      isClosed = true;
+      return true;
+    },
+
+    open: async (signal: AbortSignal): Promise<void> => {
+      await replaceTable(ownTables.policies, "", host, signal);
+      isClosed = false;
+    },
+  };
+}
+
+/** The same policy without anything that it allows. */
+function emptied({ metadata, spec = {} }: NetworkPolicy): NetworkPolicy {
+  const { ingress, egress, ...rest } = spec;
+  return {
+    ...(metadata === undefined ? {} : { metadata }),
+    spec: {
+      ...rest,
+      ...(ingress === undefined ? {} : { ingress: [] }),
+      ...(egress === undefined ? {} : { egress: [] }),
+    },
+  };
+}
+
+function closedPods(podCidrs: readonly string[]): string {
+  const lines = [
+    "type filter hook forward priority -2; policy accept;",
+    "ct state established,related accept",
+    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept",
+    ...podCidrs.flatMap((cidr) => {
+      const ip = cidr.includes(":") ? "ip6" : "ip";
+      return [`${ip} saddr ${cidr} counter drop`, `${ip} daddr ${cidr} counter drop`];
+    }),
+  ];
+  return `\tchain ${closedChain} {\n${lines.map((line) => `\t\t${line}\n`).join("")}\t}\n`;
+}

@@ -1,0 +1,97 @@
+import { join } from "node:path";
+import { hostPort } from "@k8sd/lib/address.ts";
+import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { exists } from "@k8sd/lib/read-file.ts";
+import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import type { Host } from "../../../core/host/host.ts";
+
+/** The interface through which encrypted packets reach the Pods of other nodes. */
+export const wireguardLink = "k8sd-wireguard";
+/** UDP. Cilium uses the same port, so that firewalls for it fit. */
+export const wireguardPort = 51_871;
+/** Headers of WireGuard, and of an IPv6 packet around it. */
+const overhead = 80;
+/** Linux has no IPv6 on an interface with smaller packets. */
+const smallestMtu = 1280;
+
+/** Each node tells on its Node whether it can encrypt packets, or else why not. */
+export const encryptionAnnotation = "k8sd.io/encryption";
+export const encryptionPossible = "possible";
+
+export interface WireguardPeer {
+  readonly publicKey: string;
+  /** Address of the node. */
+  readonly address: string;
+  /** Ranges of the node's Pods, the only addresses that it may use. */
+  readonly podCidrs: readonly string[];
+}
+
+/** Renders the file that `wg syncconf` reads. */
+export function renderWireguard(privateKey: string, peers: readonly WireguardPeer[]): string {
+  const sections = peers.map(({ publicKey, address, podCidrs }) => [
+    "[Peer]",
+    `PublicKey = ${publicKey}`,
+    `Endpoint = ${hostPort(address, wireguardPort)}`,
+    `AllowedIPs = ${podCidrs.join(", ")}`,
+  ]);
+  const own = ["[Interface]", `PrivateKey = ${privateKey}`, `ListenPort = ${wireguardPort}`];
+  return [own, ...sections].map((lines) => `${lines.join("\n")}\n`).join("\n");
+}
+
+type Machine = Pick<Host, "run" | "paths">;
+
+export const hasWireguardLink = ({ paths }: Pick<Host, "paths">): Promise<boolean> =>
+  exists(join(paths.root, "sys/class/net", wireguardLink));
+
+/**
+ * Creates the interface, or corrects the one that exists. Keeps the sessions with other nodes.
+ * @param end.mtu packet size of the nodes' network
+ */
+export async function ensureWireguardLink(
+  end: { readonly podCidrs: readonly string[]; readonly mtu: number; readonly config: string },
+  host: Machine,
+  signal: AbortSignal,
+): Promise<void> {
+  const ip = (...argv: string[]) => host.run(["ip", ...argv], { signal });
+  const mtu = String(Math.max(end.mtu - overhead, smallestMtu));
+  if (!(await hasWireguardLink(host))) await ip("link", "add", wireguardLink, "type", "wireguard");
+  const { wireguardConfig } = host.paths;
+  try {
+    await writeFileAtomic({ path: wireguardConfig, content: end.config, mode: 0o600 });
+    await host.run(["wg", "syncconf", wireguardLink, wireguardConfig], { signal });
+  } finally {
+    await removeFile(wireguardConfig);
+  }
+  // Packets of the node itself need an address that other nodes accept from it. No Pod has the first one.
+  for (const podCidr of end.podCidrs) {
+    const [first = ""] = podCidr.split("/");
+    const own = first.includes(":") ? ["-6", `${first}/128`, "nodad"] : ["-4", `${first}/32`];
+    const [family = "", ...address] = own;
+    await ip(family, "address", "replace", ...address, "dev", wireguardLink);
+  }
+  await ip("link", "set", "dev", wireguardLink, "mtu", mtu, "up");
+}
+
+export async function removeWireguardLink(host: Pick<Host, "run">, signal: AbortSignal): Promise<void> {
+  await host.run(["ip", "link", "delete", wireguardLink], { signal, okExitCodes: [1] });
+}
+
+/** Why this machine cannot encrypt packets; undefined if it can. Changes nothing. */
+export async function findWireguardObstacle(host: Machine, signal: AbortSignal): Promise<string | undefined> {
+  const attempt = async (...argv: string[]): Promise<string | undefined> => {
+    try {
+      await host.run(argv, { signal });
+      return undefined;
+    } catch (error) {
+      signal.throwIfAborted();
+      return isKind(error, "not-found") ? `the program ${argv[0]} is missing` : errorText(error);
+    }
+  };
+  if ((await attempt("wg", "--version")) !== undefined) {
+    return "the program wg is missing, which is in the package wireguard-tools";
+  }
+  // A program in user space can provide the interface too.
+  if ((await exists(join(host.paths.root, "sys/module/wireguard"))) || (await hasWireguardLink(host))) return undefined;
+  if ((await attempt("modprobe", "--dry-run", "wireguard")) === undefined) return undefined;
+  return "its kernel has no WireGuard";
+}

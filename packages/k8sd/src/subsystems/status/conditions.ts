@@ -1,0 +1,151 @@
+import type { Condition } from "@k8sd/api-types";
+import { readRevision, undefinedIfForbidden } from "@k8sd/datastore/client/calls.ts";
+import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { withDeadline } from "@k8sd/lib/wait.ts";
+import { enabledComponents } from "../../core/components/all-components.ts";
+import type { ServiceManager } from "../../core/host/services/service-manager.ts";
+import type { KubeClient } from "../../core/kube/kube-client.ts";
+import { ownReadiness } from "../../core/kube/node-readiness.ts";
+import { nodes } from "../../core/kube/resources.ts";
+import type { Notice } from "../../core/node/notices.ts";
+import type { LocalNode } from "../../core/node/record.ts";
+import { serviceStages } from "../../core/node/record.ts";
+
+export interface ConditionDeps {
+  readonly services: Pick<ServiceManager, "statuses">;
+  /** undefined on a worker. */
+  readonly datastore: (() => Promise<Pick<Datastore, "status" | "range">>) | undefined;
+  /** What to do when the datastore has no leader. */
+  readonly quorumRemedy: () => string;
+  /** When a control plane last sent the members; only used on a worker. */
+  readonly heardAt: () => number | undefined;
+  readonly kube: (() => Promise<KubeClient>) | undefined;
+  /** Set while the cluster's data is being migrated. */
+  readonly moving: () => Notice | undefined;
+  readonly bootId: () => Promise<string>;
+  readonly now: () => number;
+}
+
+/** Short, because the status must also be available while components hang. */
+const observeMs = 1_500;
+
+interface Observation {
+  readonly ok: boolean;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Observes all conditions of the node in parallel. The node is ready when all of them are met. */
+export async function observeConditions(
+  input: LocalNode,
+  deps: ConditionDeps,
+  signal: AbortSignal,
+): Promise<readonly Condition[]> {
+  const { kube, datastore } = deps;
+  // Ends the observers that depend on the datastore as soon as it has no quorum.
+  const noQuorum = new AbortController();
+  const withQuorum = (abort: AbortSignal): AbortSignal => AbortSignal.any([abort, noQuorum.signal]);
+  const observers: Record<string, (signal: AbortSignal) => Promise<Observation>> = {
+    ServicesRunning: (abort) => observeServices(input, deps.services, abort),
+    ...(datastore === undefined
+      ? { ControlPlaneAnswers: async () => observeControlPlane(deps) }
+      : {
+          DatastoreAnswers: async (abort: AbortSignal) => {
+            const seen = await observeDatastore(datastore, deps.quorumRemedy, abort).catch((error: unknown) => {
+              const notice = deps.moving();
+              if (notice !== undefined) return { ok: false, ...notice };
+              throw error;
+            });
+            if (seen.reason === "NoQuorum") noQuorum.abort(new Error("the datastore has no quorum"));
+            return seen;
+          },
+        }),
+    ...(kube === undefined
+      ? {}
+      : {
+          APIServerReady: async (abort: AbortSignal) => observeApiServer(await kube(), withQuorum(abort)),
+          NodeReady: async (abort: AbortSignal) => observeNode(input.spec.name, await kube(), deps, withQuorum(abort)),
+        }),
+  };
+  return Promise.all(
+    Object.entries(observers).map(async ([name, observe]) => {
+      const seen = await observe(withDeadline(signal, observeMs)).catch(
+        (error: unknown): Observation => ({ ok: false, reason: "NoAnswer", message: errorText(error) }),
+      );
+      return { name, ...seen, "observed-at": new Date(deps.now()).toISOString() };
+    }),
+  );
+}
+
+async function observeServices(
+  input: LocalNode,
+  services: Pick<ServiceManager, "statuses">,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const staged = serviceStages(input).flat();
+  const names = enabledComponents(input.spec).flatMap(({ name }) => (staged.includes(name) ? [name] : []));
+  const statuses = await services.statuses(names, signal);
+  const down = statuses
+    .map((status, index) => ({ ...status, name: names[index] ?? "" }))
+    .filter(({ state }) => state !== "running");
+  if (down.length === 0) return { ok: true, reason: "AllRunning", message: `${names.length} services run` };
+  const list = down.map(
+    ({ name, state, reason }) => `${name} is ${state}${reason === undefined ? "" : ` (${reason})`}`,
+  );
+  return { ok: false, reason: "NotRunning", message: list.join(", ") };
+}
+
+async function observeDatastore(
+  datastore: () => Promise<Pick<Datastore, "status" | "range">>,
+  quorumRemedy: () => string,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const store = await datastore();
+  const told = await undefinedIfForbidden(store.status({ signal }));
+  if (told === undefined) {
+    const revision = await readRevision(store, signal);
+    return { ok: true, reason: "Answered", message: `it answers (revision ${revision})` };
+  }
+  const { version, leader } = told;
+  // etcd also answers this call without a leader, but then neither reads nor writes.
+  if (leader === 0n) {
+    return { ok: false, reason: "NoQuorum", message: `it has no leader. ${quorumRemedy()}` };
+  }
+  return { ok: true, reason: "Answered", message: `it answers (etcd API ${version})` };
+}
+
+/** Workers ask every few seconds. */
+const silentMs = 30_000;
+
+function observeControlPlane({ heardAt, now }: Pick<ConditionDeps, "heardAt" | "now">): Observation {
+  const at = heardAt();
+  if (at === undefined) return { ok: false, reason: "NotHeardYet", message: "none has answered since the start" };
+  const seconds = Math.round((now() - at) / 1000);
+  if (now() - at <= silentMs) return { ok: true, reason: "Answered", message: `one answered ${seconds} s ago` };
+  return { ok: false, reason: "NoAnswer", message: `none has answered for ${seconds} s` };
+}
+
+async function observeApiServer(kube: KubeClient, signal: AbortSignal): Promise<Observation> {
+  await kube.raw("/readyz", { signal });
+  try {
+    await kube.raw("/api/v1/namespaces/default/serviceaccounts/default", { signal });
+  } catch (error) {
+    // kube-controller-manager creates it after the first start, and a Pod needs it.
+    if (isKind(error, "not-found")) {
+      return { ok: false, reason: "NoServiceAccount", message: "Pods cannot be created before their service account" };
+    }
+    // A worker may not read it.
+    if (!isKind(error, "forbidden")) throw error;
+  }
+  return { ok: true, reason: "Answered", message: "/readyz is ok" };
+}
+
+async function observeNode(
+  name: string,
+  kube: KubeClient,
+  { bootId }: Pick<ConditionDeps, "bootId">,
+  signal: AbortSignal,
+): Promise<Observation> {
+  return ownReadiness(name, await kube.get(nodes, { name }, { signal }), await bootId());
+}

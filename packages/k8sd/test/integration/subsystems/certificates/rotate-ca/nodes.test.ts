@@ -1,0 +1,474 @@
+import { createPublicKey } from "node:crypto";
+import { cp, mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { AppError } from "@k8sd/lib/app-error.ts";
+import { createExclusive } from "@k8sd/lib/exclusive.ts";
+import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { pino } from "pino";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { pkiFiles } from "../../../../../src/core/components/certificates.ts";
+import { createPaths } from "../../../../../src/core/host/paths.ts";
+import { readKubeconfig } from "../../../../../src/core/kube/kubeconfig.ts";
+import { createRefusedConfig } from "../../../../../src/core/ledger/refused-config.ts";
+import { nodeIdOf } from "../../../../../src/core/node/key.ts";
+import { createNotices } from "../../../../../src/core/node/notices.ts";
+import { certificateFile, readPair } from "../../../../../src/core/node/own-certificates.ts";
+import { completeNodePki, kubeconfigFiles } from "../../../../../src/core/node/pki.ts";
+import type { LocalNode } from "../../../../../src/core/node/record.ts";
+import { runningComponents } from "../../../../../src/core/node/service-changes.ts";
+import { changeNode } from "../../../../../src/core/node/spec.ts";
+import { certificateRow, type PairName } from "../../../../../src/core/pki/certificate-table.ts";
+import { createCsr } from "../../../../../src/core/pki/csr.ts";
+import { generateKey, keyFingerprint, privateKeyPem, readPrivateKey } from "../../../../../src/core/pki/keys.ts";
+import { pemDecode, pemEncode } from "../../../../../src/core/pki/pem.ts";
+import type { SuppliedPki } from "../../../../../src/core/pki/supplied.ts";
+import { readClusterSecrets, sealClusterSecrets } from "../../../../../src/core/secrets/cluster-secrets.ts";
+import { createSealFile } from "../../../../../src/core/secrets/seal.ts";
+import { createRotationFollower } from "../../../../../src/subsystems/certificates/rotate-ca/follow.ts";
+import { renewStoredTokens } from "../../../../../src/subsystems/certificates/rotate-ca/in-kubernetes.ts";
+import { keepPresentAuthorities } from "../../../../../src/subsystems/certificates/rotate-ca/keep-present.ts";
+import { createAuthorityRotation } from "../../../../../src/subsystems/certificates/rotate-ca/rotation.ts";
+import { identityOf, workerPki } from "../../../../../src/subsystems/certificates/worker-pki.ts";
+import { aPreparation } from "../../../../support/bootstrap-input.ts";
+import { createTestHost, type TestHost } from "../../../../support/fake-host.ts";
+import { type Fate, Killed, survive } from "../../membership/tokens/fate.ts";
+import {
+  aClaim,
+  anOrder,
+  type ControlPlane,
+  createTestCluster,
+  root,
+  signal,
+  type TestCluster,
+} from "../../membership/tokens/support.ts";
+import { accept, type Credentials, trustEachOther } from "./handshake.ts";
+
+const workerKey = "5f".repeat(32);
+const minute = 60_000;
+
+/** A node whose files are real. Its programs are those that the test plays. */
+interface Node {
+  readonly host: TestHost;
+  node: LocalNode;
+  readonly isWorker: boolean;
+}
+
+let cluster: TestCluster;
+let plane: ControlPlane;
+let folder = "";
+let ids: readonly [string, string];
+let nodes: readonly [Node, Node, Node];
+let original: SuppliedPki;
+
+beforeAll(async () => {
+  cluster = await createTestCluster();
+  plane = cluster.controlPlane();
+  folder = await mkdtemp(join(tmpdir(), "k8sd-rotation-"));
+  const joined = async (name: string, role: "control-plane" | "worker", nodeId: string) => {
+    const { secret } = await plane.tokens.create(
+      anOrder({ role, name: role === "worker" ? "" : name }),
+      root,
+      signal(),
+    );
+    const { member } = await plane.admission.reserve(aClaim(secret, name, { role, nodeId }), signal());
+    await plane.admission.begin(member.id, signal());
+    await plane.admission.commit(member.id, signal());
+    return member.id;
+  };
+  ids = [await joined("n2", "control-plane", "id-of-n2"), await joined("w1", "worker", nodeIdOf(workerKey))];
+});
+afterAll(async () => {
+  await cluster[Symbol.asyncDispose]();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** How far the clock of the rotation is ahead. Certificates have to be valid now. */
+let aheadMs = 0;
+const notices = createNotices();
+/** What changed in Kubernetes. */
+let published: string[] = [];
+/** Each seal key has another ID. */
+let sealKeys = 0;
+
+async function createNode(over: Partial<LocalNode>, supplied: SuppliedPki): Promise<Node> {
+  const host = await createTestHost();
+  const { root: top, snap, snapCommon } = host.paths;
+  const paths = createPaths({ root: top, snap, snapCommon });
+  const node = changeNode(aPreparation({ kubernetes: true, paths, config: { "datastore-type": "etcd" } }).input, over);
+  const pki = completeNodePki(node, supplied, new Date());
+  await writeFileAtomic({ path: paths.sealKey, content: Buffer.alloc(32, 7), mode: 0o600 });
+  const content = sealClusterSecrets(pki.cluster, await createSealFile(paths.sealKey)());
+  const sealed = { path: paths.clusterSecrets, content, mode: 0o600 };
+  for (const file of [...pki.files, ...kubeconfigFiles(node.spec, pki), sealed]) await writeFileAtomic(file);
+  return { host, node, isWorker: node.spec.role === "worker" };
+}
+
+/** A cluster whose CAs were never replaced. */
+beforeEach(async () => {
+  aheadMs = 0;
+  await plane.datastore.txn({ success: [{ op: "delete", range: { prefix: "k8sd/rotation/" } }] }, { signal: signal() });
+  const via = { fingerprint: "", addresses: [], apiServers: [] };
+  const first = await createNode({ nodeId: "founder", name: "n1" }, {});
+  original = await readClusterSecrets(first.host.paths, await createSealFile(first.host.paths.sealKey)());
+  const second = await createNode({ nodeId: ids[0], name: "n2", via }, original);
+  const names = ["kubelet", "kubelet-client", "kube-proxy-client"] as const;
+  const pairs = names.map((name) => ({ name, key: generateKey() }));
+  const worker = { nodeId: ids[1], name: "w1", addresses: ["10.0.0.9"] };
+  const requests = Object.fromEntries(
+    pairs.map(({ name, key }) => [
+      name,
+      createCsr(certificateRow(name).subject(identityOf(worker, first.node.config)), { dns: [], ip: [] }, key),
+    ]),
+  );
+  const signed = workerPki(original, worker, requests, first.node.config, Date.now());
+  const keys = Object.fromEntries(pairs.map(({ name, key }) => [`${name}-key`, privateKeyPem(key)]));
+  const third = await createNode({ ...worker, role: "worker", via }, { ...signed, ...keys });
+  nodes = [first, second, third];
+  return async () => {
+    for (const { host } of nodes) await host[Symbol.asyncDispose]();
+  };
+});
+
+/** Starts k8sd on a node. `look` does one round of its work. */
+function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
+  const mortal =
+    <A extends unknown[], R>(call: (...args: A) => Promise<R>) =>
+    async (...args: A): Promise<R> => {
+      survive(fate);
+      const result = await call(...args);
+      survive(fate);
+      return result;
+    };
+  const { host } = at;
+  const seal = mortal(createSealFile(host.paths.sealKey));
+  const datastore = async () => ({ ...plane.datastore, txn: mortal(plane.datastore.txn) });
+  const context = {
+    ...{ host, seal, now: Date.now, log: pino({ level: "silent" }) },
+    connections: () => ({ datastore }),
+    inKubernetes: {
+      renewTokens: mortal(async () => {
+        published.push("tokens");
+      }),
+      publishAuthorities: mortal(async () => {
+        published.push("CAs");
+      }),
+    },
+    sealKey: {
+      state: async () => ({ id: String(sealKeys), "waiting-for": [] }),
+      rotate: mortal(async () => {
+        sealKeys += 1;
+      }),
+    },
+    journal: { unfinished: () => [] },
+    exclusive: createExclusive(),
+    identity: {
+      commit: ({ node }: { node: LocalNode }) => {
+        at.node = node;
+      },
+    },
+    member: () => ({ id: at.node.nodeId, clusterId: "cluster", node: at.node }),
+    renewed: () => survive(fate),
+    notices,
+    roster: { members: () => [{ id: ids[1], publicKeyFingerprint: workerKey, role: "worker", state: "active" }] },
+  };
+  const rotation = createAuthorityRotation({ ...context, now: () => Date.now() + aheadMs } as never);
+  const server = nodes.find(({ isWorker }) => !isWorker) ?? at;
+  const ask = async (name: string, body: never): Promise<unknown> => {
+    const of = started(server);
+    if (name === "memberAuthorities") return of.follower.forWorker(body, { key: workerKey }, signal());
+    const secrets = await readClusterSecrets(server.host.paths, await createSealFile(server.host.paths.sealKey)());
+    const claim = { nodeId: ids[1], name: "w1", addresses: ["10.0.0.9"] };
+    return {
+      pki: workerPki(
+        secrets,
+        claim,
+        (body as { requests: Record<string, string> }).requests,
+        at.node.config,
+        Date.now(),
+      ),
+    };
+  };
+  const follower = createRotationFollower({ ...context, rotation, link: async () => ({ ask: mortal(ask) }) } as never);
+  const look = async (): Promise<boolean> => {
+    const isChanging = await (at.isWorker ? follower.onWorker(signal()) : follower.onControlPlane(signal()));
+    // apply-config.ts does this.
+    for (const { render } of runningComponents(at.node)) {
+      const { service } = render(at.node.spec);
+      await host.services.apply(service, signal());
+      await host.services.start(service.name, signal());
+    }
+    return isChanging;
+  };
+  return { rotation, follower, look };
+}
+
+async function credentials({ node }: Node, name: PairName, ca: string): Promise<Credentials> {
+  const pair = await readPair(node, certificateRow(name));
+  return { cert: pair?.certificate ?? "", key: pair?.key ?? "", ca };
+}
+
+const authority = ({ node }: Node, name: "ca" | "clientCa" | "etcdCa" | "frontProxyCa") =>
+  readFile(pkiFiles(node.spec.paths)[name].crt, "utf8");
+
+async function keysOf({ node }: Node): Promise<{ readonly signs: string; readonly accepted: readonly string[] }> {
+  const text = await readFile(pkiFiles(node.spec.paths).serviceAccountKey, "utf8");
+  const signs = keyFingerprint(readPrivateKey(text, "key"));
+  const others = pemDecode("PUBLIC KEY", text).map((der) =>
+    keyFingerprint(createPublicKey(pemEncode("PUBLIC KEY", der))),
+  );
+  return { signs, accepted: [signs, ...others] };
+}
+
+interface Check {
+  readonly podCa?: string;
+  readonly check?: (server: Credentials, client: Credentials) => boolean | Promise<boolean>;
+}
+
+/** All programs accept each other, with the files as they are now. A Pod knows the CA of its start. */
+async function everythingWorks({
+  podCa = original["ca-crt"] ?? "",
+  check = trustEachOther,
+}: Check = {}): Promise<void> {
+  const controlPlanes = nodes.filter(({ isWorker }) => !isWorker);
+  for (const server of controlPlanes) {
+    const apiserver = await credentials(server, "apiserver", await authority(server, "clientCa"));
+    for (const client of nodes) {
+      const { certificateAuthority: ca = "" } = (await readKubeconfig(client.node.spec.paths.kubeconfig.kubelet)) ?? {};
+      const what = `${client.node.name} at the API server of ${server.node.name}`;
+      expect(await check(apiserver, await credentials(client, "kubelet-client", ca)), what).toBe(true);
+      expect(await check(apiserver, await credentials(client, "kubelet-client", podCa)), `a Pod, ${what}`).toBe(true);
+      const kubelet = await credentials(client, "kubelet", await authority(client, "clientCa"));
+      const caller = await credentials(server, "apiserver-kubelet-client", await authority(server, "ca"));
+      expect(await check(kubelet, caller), `${server.node.name} at the kubelet of ${client.node.name}`).toBe(true);
+    }
+    for (const client of controlPlanes) {
+      const peer = await credentials(server, "etcd-peer", await authority(server, "etcdCa"));
+      const other = await credentials(client, "etcd-peer", await authority(client, "etcdCa"));
+      expect(await check(peer, other), `etcd of ${client.node.name} at ${server.node.name}`).toBe(true);
+      const proxy = await credentials(client, "front-proxy-client", await authority(client, "ca"));
+      const extension = { ...apiserver, ca: await authority(server, "frontProxyCa") };
+      expect(await check(extension, proxy), `front proxy of ${client.node.name}`).toBe(true);
+      expect((await keysOf(server)).accepted).toContain((await keysOf(client)).signs);
+    }
+  }
+}
+
+type Running = ReturnType<typeof started>;
+
+/** Lets the nodes work until nothing happens any more without an administrator. */
+async function settle(running: readonly Running[], each: () => Promise<void> = async () => undefined) {
+  const [first] = running;
+  for (let rounds = 0; rounds < 40; rounds += 1) {
+    for (const { look } of running) {
+      await look();
+      await each();
+    }
+
+    const state = await first?.rotation.state(signal());
+    if (state?.phase === "none" || state?.["finish-from"] !== undefined) return state;
+  }
+  throw new Error(`the nodes do not come to an end: ${JSON.stringify(await first?.rotation.state(signal()))}`);
+}
+
+/** Everything that a control plane holds. */
+async function copyOf(at: Node) {
+  const names = ["admin-client", "kubelet-client", "etcd-peer", "etcd-apiserver-client", "front-proxy-client"] as const;
+  const pairs = await Promise.all(names.map(async (name) => ({ name, ...(await credentials(at, name, "")) })));
+  return { pairs, key: (await keysOf(at)).signs };
+}
+
+/** The number of places where a copy is still accepted. */
+async function opens({ pairs, key }: Awaited<ReturnType<typeof copyOf>>): Promise<number> {
+  let accepted = 0;
+  for (const at of nodes.filter(({ isWorker }) => !isWorker)) {
+    const ca = await authority(at, "ca");
+    for (const { name, ...pair } of pairs) {
+      const trusts = name.startsWith("etcd") ? "etcdCa" : name === "front-proxy-client" ? "frontProxyCa" : "clientCa";
+      const server = await credentials(at, "apiserver", await authority(at, trusts));
+      if (trustEachOther(server, { ...pair, ca })) accepted += 1;
+    }
+    if ((await keysOf(at)).accepted.includes(key)) accepted += 1;
+  }
+  return accepted;
+}
+
+test("all nodes use new CAs and keys, everything works meanwhile, and copies of the old ones open nothing", async () => {
+  const stolen = await copyOf(nodes[1]);
+  const running = nodes.map((node) => started(node));
+  const [{ rotation }] = running as [Running];
+  await everythingWorks();
+  expect(await rotation.change("begin", false, signal())).toMatchObject({
+    phase: "seal",
+  });
+  const state = await settle(running, everythingWorks);
+  expect(state?.phase).toBe("issue");
+  await everythingWorks({ check: accept });
+  expect(await opens(stolen)).toBe(12);
+  await running[0]?.look();
+  expect(notices.all()).toMatchObject([{ reason: "NotFinished", harmless: true }]);
+  await expect(rotation.change("finish", false, signal())).rejects.toThrow("Pods may still use tokens");
+  aheadMs = 61 * minute;
+  await rotation.change("finish", false, signal());
+  expect((await settle(running, everythingWorks))?.phase).toBe("none");
+  expect(await opens(stolen)).toBe(0);
+  expect(notices.all()).toEqual([]);
+  await everythingWorks({ check: accept });
+  expect(await opens(await copyOf(nodes[0]))).toBe(12);
+
+  // A second time, for Pods that run since before the first one.
+  aheadMs = 0;
+  await rotation.change("begin", false, signal());
+  await settle(running);
+  await rotation.change("finish", true, signal());
+  await settle(running);
+  await everythingWorks();
+});
+
+test("begins no further phase during a pause", async () => {
+  const running = nodes.map((node) => started(node));
+  const [{ rotation, look }] = running as [Running];
+  await expect(rotation.change("pause", false, signal())).rejects.toThrow("no further step begins by itself");
+  await rotation.change("begin", false, signal());
+  while ((await rotation.state(signal())).phase === "seal") await look();
+  await rotation.change("pause", false, signal());
+  await expect(settle(running)).rejects.toThrow("the nodes do not come to an end");
+  expect(await rotation.state(signal())).toMatchObject({ phase: "trust", paused: true, "waiting-for": [] });
+  await everythingWorks();
+  expect(await rotation.change("begin", false, signal())).not.toHaveProperty("paused");
+  expect((await settle(running))?.phase).toBe("issue");
+});
+
+test("continues after k8sd was killed after any change of any node", async () => {
+  const stolen = await copyOf(nodes[0]);
+  let kills = 0;
+  /** One round of a node, whose k8sd is killed after the first change, then after the second, until it reaches the end. */
+  const lookThroughKills = async (at: Node): Promise<boolean> => {
+    for (let before = 1; ; before += 1) {
+      try {
+        return await started(at, { before, seen: 0 }).look();
+      } catch (error) {
+        if (!(error instanceof Killed)) throw error;
+        kills += 1;
+      }
+    }
+  };
+  const { rotation, follower } = started(nodes[0]);
+  const running = nodes.map((at) => ({ rotation, follower, look: () => lookThroughKills(at) }));
+  await rotation.change("begin", false, signal());
+  expect((await settle(running))?.phase).toBe("issue");
+  await everythingWorks();
+  await rotation.change("finish", true, signal());
+  expect((await settle(running))?.phase).toBe("none");
+  await everythingWorks();
+  expect(await opens(stolen)).toBe(0);
+  expect(kills).toBeGreaterThan(100);
+});
+
+test("waits for a node that is off, and names it", async () => {
+  const [first, second, worker] = nodes.map((node) => started(node)) as [Running, Running, Running];
+  await first.rotation.change("begin", false, signal());
+  for (let rounds = 0; rounds < 4; rounds += 1) for (const { look } of [first, second]) await look();
+  expect(await first.rotation.state(signal())).toMatchObject({ phase: "trust", "waiting-for": ["w1"] });
+  await expect(first.rotation.change("finish", true, signal())).rejects.toThrow("not all nodes use the new ones");
+  await settle([first, second, worker]);
+  await first.rotation.change("finish", true, signal());
+  for (let rounds = 0; rounds < 4; rounds += 1) for (const { look } of [first, worker]) await look();
+  expect(await first.rotation.state(signal())).toMatchObject({ phase: "done", "waiting-for": ["n2"] });
+  // It was off when the old ones ended.
+  expect((await settle([first, started(nodes[1]), worker]))?.phase).toBe("none");
+  await everythingWorks();
+});
+
+test("returns to the old CAs and keys until they end", async () => {
+  const running = nodes.map((node) => started(node));
+  const [{ rotation }] = running as [Running];
+  await expect(rotation.change("revert", false, signal())).rejects.toThrow("the cluster has no others");
+  const before = await copyOf(nodes[0]);
+  await rotation.change("begin", false, signal());
+  await settle(running);
+  await rotation.change("revert", false, signal());
+  for (let rounds = 0; rounds < 5; rounds += 1) {
+    for (const { look } of running) {
+      await look();
+      await everythingWorks();
+    }
+  }
+  expect(await rotation.state(signal())).toMatchObject({ phase: "revert", "waiting-for": [] });
+  aheadMs = 26 * 60 * minute;
+  expect((await settle(running))?.phase).toBe("none");
+  await everythingWorks();
+  expect(await opens(before)).toBe(12);
+  for (const at of nodes) expect(pemDecode("CERTIFICATE", await authority(at, "ca"))).toHaveLength(1);
+});
+
+test("the old ones end in Kubernetes although a worker is off, and the worker gets the new ones later", async () => {
+  const [first, second, worker] = nodes.map((node) => started(node)) as [Running, Running, Running];
+  await first.rotation.change("begin", false, signal());
+  await settle([first, second, worker]);
+  published = [];
+  await first.rotation.change("finish", true, signal());
+  for (let rounds = 0; rounds < 4; rounds += 1) for (const { look } of [first, second]) await look();
+  expect(await first.rotation.state(signal())).toMatchObject({ phase: "done", "waiting-for": ["w1"] });
+  expect(published).toEqual(["tokens", "tokens", "CAs"]);
+  expect((await settle([first, second, worker]))?.phase).toBe("none");
+});
+
+test("a node with restored or damaged files takes the present CAs at its next start", async () => {
+  const running = nodes.map((node) => started(node)) as [Running, Running, Running];
+  const [first] = running;
+  const { kubernetes } = nodes[2].host.paths;
+  const backup = join(folder, "backup");
+  await cp(kubernetes, backup, { recursive: true });
+  await first.rotation.change("begin", false, signal());
+  await settle(running);
+  await first.rotation.change("finish", true, signal());
+  await settle(running);
+  await cp(backup, kubernetes, { recursive: true, force: true });
+  const damaged = certificateFile(nodes[1].node, certificateRow("kubelet"), "crt");
+  await writeFileAtomic({ path: damaged, content: "x", mode: 0o600 });
+  const again = nodes.map((node) => started(node));
+  for (let rounds = 0; rounds < 3; rounds += 1) for (const { look } of again) await look();
+  await everythingWorks();
+});
+
+test("a restore in the middle keeps what signs then, and ends the others on all nodes", async () => {
+  const stolen = await copyOf(nodes[0]);
+  const running = nodes.map((node) => started(node)) as [Running, Running, Running];
+  const [first] = running;
+  const restore = () => keepPresentAuthorities(plane.datastore, nodes[0].host.paths, signal());
+  await restore();
+  expect(await first.rotation.current(signal())).toBeUndefined();
+  await first.rotation.change("begin", false, signal());
+  await settle(running);
+  await restore();
+  expect((await settle(running))?.phase).toBe("none");
+  await everythingWorks();
+  expect(await opens(stolen)).toBe(0);
+});
+
+test("a rotation can be taken back before it has created anything, and waits for a correct configuration", async () => {
+  const { rotation } = started(nodes[0]);
+  await rotation.change("begin", false, signal());
+  expect((await rotation.change("revert", false, signal())).phase).toBe("none");
+  const { revision = 0 } = (await plane.ledger.storedConfig(signal())) ?? {};
+  const refused = createRefusedConfig(plane.datastore);
+  await refused.write({ revision, version: "1", node: "n2", reason: "x" }, signal());
+  await expect(rotation.change("begin", false, signal())).rejects.toThrow("a service on n2 did not start with it");
+  await refused.clear(signal());
+});
+
+test("a Secret that cannot be changed does not keep others from getting a new token", async () => {
+  const secret = (name: string) => ({ metadata: { namespace: "ci", name }, data: { token: btoa("e30.e30.x") } });
+  const changed: string[] = [];
+  const kube = {
+    list: async () => ({ items: [secret("fixed"), secret("free")] }),
+    patch: async (_resource: unknown, { name }: { name: string }) => {
+      if (name === "fixed") throw new AppError("invalid", "field is immutable");
+      changed.push(name);
+    },
+  };
+  const key = privateKeyPem(generateKey());
+  expect(await renewStoredTokens(key, kube as never, signal())).toEqual(["ci/fixed"]);
+  expect(changed).toEqual(["free"]);
+});

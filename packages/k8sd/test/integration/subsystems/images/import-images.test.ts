@@ -1,0 +1,109 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import type { Run } from "../../../../src/core/host/run.ts";
+import { importImages } from "../../../../src/subsystems/images/import-images.ts";
+import { createImageKeeper } from "../../../../src/subsystems/images/repeat-image-import.ts";
+import { temporaryNode } from "../../core/components/support.ts";
+
+const signal = AbortSignal.timeout(30_000);
+const log = { info: () => {} };
+
+/** A containerd whose images come from archives with the names of the images in them. */
+function fakeCtr() {
+  const images = new Map<string, string>();
+  const imports: string[][] = [];
+  const run: Run = async (argv) => {
+    const verb = argv[argv.indexOf("image") + 1];
+    if (verb === "import") {
+      const archive = argv.at(-1) ?? "";
+      const label = argv.find((each) => each.startsWith("k8sd.io/archive=")) ?? "";
+      imports.push([...argv]);
+      images.set(`${archive}:1`, label).set(`${archive}:2`, label);
+    }
+    const [, value] = /==(.*)$/.exec(argv.at(-1) ?? "") ?? [];
+    const listed = [...images].flatMap(([name, label]) => (value === undefined || label.endsWith(value) ? [name] : []));
+    return { exitCode: 0, stdout: listed.join("\n"), stderr: "" };
+  };
+  return { images, imports, run };
+}
+
+test("archives are imported once, pinned, and again when an image of them is missing or they change", async () => {
+  await using node = await temporaryNode();
+  const { paths } = node.spec();
+  const { images, imports, run } = fakeCtr();
+  const look = async (): Promise<readonly (string | undefined)[]> => {
+    imports.length = 0;
+    await importImages({ paths, run }, log, signal);
+    return imports.map((argv) => argv.at(-1)?.replace(`${paths.images}/`, ""));
+  };
+  expect(await look()).toEqual([]);
+  await mkdir(paths.images, { recursive: true });
+  for (const name of ["a, b.tar", "c.tar.gz", "notes.txt"]) await writeFile(join(paths.images, name), name);
+  expect(await look()).toEqual(["a, b.tar", "c.tar.gz"]);
+  expect(imports[0]).toEqual([
+    ...[join(paths.bin, "ctr"), "--address", paths.containerd.socket, "--namespace", "k8s.io", "image", "import"],
+    ...["--label", "io.cri-containerd.image=managed", "--label", "io.cri-containerd.pinned=pinned"],
+    ...["--label", expect.stringMatching(/^k8sd\.io\/archive=[0-9a-f]{32}$/), join(paths.images, "a, b.tar")],
+  ]);
+  expect(await look()).toEqual([]);
+  images.delete(`${join(paths.images, "c.tar.gz")}:2`);
+  expect(await look()).toEqual(["c.tar.gz"]);
+  await writeFile(join(paths.images, "a, b.tar"), "newer");
+  expect(await look()).toEqual(["a, b.tar"]);
+  await writeFile(paths.importedImages, "{");
+  expect(await look()).toEqual(["a, b.tar", "c.tar.gz"]);
+});
+
+test("images of the whole cluster also get the names by which kubelet finds a digest", async () => {
+  await using node = await temporaryNode();
+  const { paths } = node.spec();
+  await mkdir(paths.sharedImages, { recursive: true });
+  await writeFile(join(paths.sharedImages, "0a1b.tar"), "");
+  const tagged: (readonly string[])[] = [];
+  const run: Run = async (argv) => {
+    if (argv.includes("tag")) tagged.push(argv.slice(argv.indexOf("tag")));
+    const [image, type] = ["registry.test:5000/web:1", "application/vnd.oci.image.index.v1+json"];
+    const table = `REF TYPE DIGEST SIZE\n${image}   ${type} sha256:0a 1.0 MiB\n`;
+    const stdout = argv.includes("--quiet") || !argv.includes("list") ? "" : table;
+    return { exitCode: 0, stdout, stderr: "" };
+  };
+  await importImages({ paths, run }, log, signal);
+  const exact = "registry.test:5000/web@sha256:0a";
+  expect(tagged).toEqual([["tag", "--local", "--force", "registry.test:5000/web:1", exact]]);
+});
+
+test("a damaged archive is named, does not hold up the others, and is tried again after ten minutes or a change", async () => {
+  await using node = await temporaryNode();
+  const spec = node.spec();
+  const { images } = spec.paths;
+  const ctr = fakeCtr();
+  const tried: string[] = [];
+  const run: Run = async (argv, options) => {
+    const archive = argv.at(-1)?.replace(`${images}/`, "") ?? "";
+    if (argv.includes("import")) tried.push(archive);
+    if (argv.includes("import") && archive === "a.tar") throw new Error("unexpected EOF");
+    return ctr.run(argv, options);
+  };
+  const keeper = createImageKeeper(() => ({ spec }), { host: { run }, log } as never);
+  const look = async (): Promise<readonly string[]> => {
+    tried.length = 0;
+    await keeper.reconcile(signal).catch((error: Error) => tried.push(error.message));
+    return [...tried];
+  };
+  await mkdir(images, { recursive: true });
+  for (const name of ["a.tar", "b.tar"]) await writeFile(join(images, name), name);
+  const problem = `cannot import all archives in ${images}: a.tar: unexpected EOF`;
+  expect(await look()).toEqual(["a.tar", "b.tar", problem]);
+  expect(await look()).toEqual([]);
+  await writeFile(join(images, "a.tar"), "another");
+  expect(await look()).toEqual(["a.tar", problem]);
+  const later = Date.now() + 600_001;
+  const clock = vi.spyOn(Date, "now").mockReturnValue(later);
+  try {
+    expect(await look()).toEqual(["a.tar", problem]);
+    expect(await look()).toEqual([]);
+  } finally {
+    clock.mockRestore();
+  }
+});

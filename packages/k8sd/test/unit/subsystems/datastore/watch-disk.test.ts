@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { createNotices } from "../../../../src/core/node/notices.ts";
+import { createDiskWatch } from "../../../../src/subsystems/datastore/watch-disk.ts";
+
+test("reports a disk that stays slow, with its cause, until it is fast again", async () => {
+  const notices = createNotices();
+  const times = [300, 5, 250, 400, 180, 8];
+  const watch = createDiskWatch("/data", { notices, measure: async () => times.shift() ?? 0 });
+  const looks: (string | undefined)[] = [];
+  while (times.length > 0) {
+    await watch.reconcile(AbortSignal.timeout(1_000));
+    looks.push(notices.all()[0]?.message);
+  }
+  const slow = expect.stringMatching(/^the disk of \/data needs 180 ms to store a write/);
+  expect(looks).toEqual([undefined, undefined, undefined, undefined, slow, undefined]);
+  expect(notices.all()).toEqual([]);
+});
