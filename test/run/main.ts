@@ -2,7 +2,7 @@ import { execa } from "execa";
 import { stage } from "../stage.ts";
 import { phase } from "./phase.ts";
 import { add, conclude, noTests } from "./result.ts";
-import { type Tier, tiers } from "./tiers.ts";
+import { tiers } from "./tiers.ts";
 import { runTier } from "./vitest.ts";
 
 /** `npm test` runs the checks and all main tiers. `run/main.ts TIER [ARGUMENT…]` runs a tier; vitest gets the arguments. */
@@ -24,9 +24,7 @@ function takeSeeds(args: readonly string[]): { seeds: string | undefined; filter
   return at < 0 ? { seeds: undefined, filters: args } : { seeds: args[at + 1], filters: args.toSpliced(at, 2) };
 }
 
-function filtersOf({ beyond = [] }: Tier): readonly string[] {
-  return wanted === undefined ? beyond.flatMap((file) => ["--exclude", file]) : filters;
-}
+const withoutSlow = ["--exclude", "**/*.slow.test.ts"];
 
 let result = noTests;
 try {
@@ -45,7 +43,10 @@ try {
     Object.assign(env, staged.env);
   }
   for (const tier of chosen) {
-    result = add(result, await phase(`Tests: ${tier.name}`, () => runTier(tier, filtersOf(tier), env)));
+    result = add(
+      result,
+      await phase(`Tests: ${tier.name}`, () => runTier(tier, wanted === undefined ? withoutSlow : filters, env)),
+    );
   }
 } catch (error) {
   result = add(result, { ...noTests, failures: [error instanceof Error ? error.message : String(error)] });

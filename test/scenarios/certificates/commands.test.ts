@@ -43,7 +43,7 @@ describe.skipIf(reason !== undefined)("the commands for certificates", () => {
 
   test("work as the manual says, and a name reaches all control planes, also later ones", async () => {
     const lines = (await readFile(page, "utf8")).split("\n");
-    // Replacing the CAs takes an hour, and has a test of its own: rotation.test.ts.
+    // Replacing the CAs takes an hour, and has a test of its own: rotation.slow.test.ts.
     const commands = lines.filter((line) => line.startsWith("sudo ") && !line.includes("certs rotate"));
     expect(commands.length).toBeGreaterThan(3);
     for (const command of commands) {
