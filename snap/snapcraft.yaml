@@ -100,8 +100,8 @@ apps:
     restart-delay: 3s
 
 parts:
-  # Builds the programs of this repository and gets the upstream programs of packaging/upstream/components.yaml. Test hosts use the same
-  # tree.
+  # Builds the programs of this repository and gets the upstream programs of packaging/upstream/components.yaml.
+  # Test hosts use the same tree.
   k8sd:
     plugin: nil
     source: .
@@ -110,7 +110,7 @@ parts:
     override-build: |
       craftctl set version="$(sed -n 's/^  *"version": "\(.*\)",$/\1/p' packages/k8sd/package.json)"
       npx -y pnpm@12.21.0 install --frozen-lockfile
-      npx -y pnpm@12.21.0 build
+      node_modules/.bin/rolldown -c rolldown.config.ts
       components="$(node_modules/.bin/node -C source packaging/upstream/main.ts | tail -n 1)"
       node_modules/.bin/node -C source packaging/stage/stage.ts --components "$components" --out "$CRAFT_PART_BUILD/tree"
       cp -a "$CRAFT_PART_BUILD/tree/." "$CRAFT_PART_INSTALL/"

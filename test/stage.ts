@@ -1,7 +1,7 @@
 import { mkdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { type FeatureImage, featureImages } from "@k8sd/k8sd/core/components/feature-images.ts";
-import { execa } from "execa";
+import { buildPrograms } from "../packaging/stage/build-programs.ts";
 import { stageSnap } from "../packaging/stage/stage.ts";
 import { type Components, ensureComponents } from "../packaging/upstream/ensure-components.ts";
 
@@ -34,7 +34,7 @@ const variable = "K8SD_STAGED";
 export async function stage(options: StageOptions): Promise<Staged> {
   const report = options.report ?? ((line: string) => console.error(line));
   const [components] = await Promise.all([
-    options.kubernetes ? ensureComponents({ ...options, report }) : undefined,
+    options.kubernetes ? ensureComponents({ ...options, testHosts: true, report }) : undefined,
     buildPrograms(),
   ]);
   const snap = join(repository, "dist", options.kubernetes ? "snap" : "snap-agent-only");
@@ -59,16 +59,14 @@ export async function stagedForTests(options: Pick<StageOptions, "images"> = {})
   if (given === undefined) return stage({ kubernetes: true, ...options });
   const staged = { ...(JSON.parse(given) as Omit<Staged, "env">), env: { [variable]: given } };
   if (options.images === undefined) return staged;
-  return { ...staged, images: imagesOf(await ensureComponents({ ...options, report: console.error })) };
+  return {
+    ...staged,
+    images: imagesOf(await ensureComponents({ ...options, testHosts: true, report: console.error })),
+  };
 }
 
 function imagesOf(components: Components | undefined): readonly string[] {
   return components?.images.map((image) => image.archive) ?? [];
-}
-
-/** Builds the programs of this repository. */
-export async function buildPrograms(): Promise<void> {
-  await execa("node_modules/.bin/rolldown", ["-c", "rolldown.config.ts"], { cwd: repository });
 }
 
 /** Creates a layer that contains only the commands. */

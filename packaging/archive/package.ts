@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { parseArgs, promisify } from "node:util";
 import { version } from "@k8sd/k8sd/core/version.ts";
-import { buildPrograms } from "../../test/stage.ts";
+import { buildPrograms } from "../stage/build-programs.ts";
 import { pinImages } from "../stage/pin-images.ts";
 import { type StageOptions, stageSnap } from "../stage/stage.ts";
 import { type Entry, filesBelow } from "../stage/stage-files.ts";

@@ -4,7 +4,7 @@ import { machine } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { version as ownVersion } from "@k8sd/k8sd/core/version.ts";
-import { buildPrograms } from "../../test/stage.ts";
+import { buildPrograms } from "../stage/build-programs.ts";
 import { pinImages } from "../stage/pin-images.ts";
 import { stageSnap } from "../stage/stage.ts";
 import type { Entry } from "../stage/stage-files.ts";

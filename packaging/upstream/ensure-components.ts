@@ -20,6 +20,8 @@ export interface EnsureOptions {
   readonly from?: string;
   /** Names of optional programs in packaging/upstream/components.yaml to get too. */
   readonly also?: readonly string[];
+  /** True: also the layer and the images of test hosts, which no package contains. */
+  readonly testHosts?: boolean;
   /** Images of features to make too. */
   readonly images?: readonly FeatureImage[];
   /** True: only the types of features, which take seconds. */
@@ -35,7 +37,7 @@ export interface Components {
   /** kube-*, kubelet, kubectl, containerd with its shim, ctr, runc, etcd, etcdctl. */
   readonly bin: string;
   readonly cni: string;
-  /** An overlay for a test host's /usr. */
+  /** An overlay for a test host's /usr. It exists only with `testHosts`. */
   readonly usr: string;
   /** OCI archives with absolute paths. */
   readonly images: readonly MadeImage[];
@@ -44,7 +46,7 @@ export interface Components {
 
 const repository = join(import.meta.dirname, "..", "..");
 
-/** Gets all upstream programs, the host layer and the images, each from the first source that works. */
+/** Gets the upstream programs and CRDs of a package, and whatever else the options name, each from the first source that works. */
 export async function ensureComponents(options: EnsureOptions): Promise<Components> {
   const signal = options.signal ?? new AbortController().signal;
   const folder = options.from ?? (process.env.K8SD_COMPONENTS_DIR || undefined);
@@ -54,7 +56,7 @@ export async function ensureComponents(options: EnsureOptions): Promise<Componen
     signal,
     report: options.report,
   });
-  const manifest = await readManifest(join(repository, "snap", "components.yaml"));
+  const manifest = await readManifest(join(import.meta.dirname, "components.yaml"));
   const architecture = goArchitecture(process.arch);
   await using stack = new AsyncDisposableStack();
 
@@ -66,7 +68,7 @@ export async function ensureComponents(options: EnsureOptions): Promise<Componen
     { repository, neededBytes: goBuildBytes },
     { run: runCommand, downloader: createDownloader(), debian: apt },
   );
-  const selection = { also: options.also ?? [], images: options.images ?? [] };
+  const selection = { also: options.also ?? [], images: options.images ?? [], testHosts: options.testHosts ?? false };
   const all = await planParts(manifest, selection, { folder, architecture, cache, programs, apt });
   const parts = options.onlyTypes === true ? all.filter(({ name }) => name === typeDefinitionsName) : all;
   const rootName = cacheKey(
@@ -76,7 +78,7 @@ export async function ensureComponents(options: EnsureOptions): Promise<Componen
   const existing = await cache.find<readonly PartRecord[]>("components", rootName);
   const begun = new Map<string, Promise<PartRecord>>();
   const records = existing ?? (await make(parts, rootName));
-  if (options.onlyTypes !== true) await pointCurrentAt(cache, rootName);
+  if (selection.testHosts) await pointCurrentAt(cache, rootName);
   return describe(cache.path("components", rootName), records);
 
   async function make(wanted: readonly Part[], name: string): Promise<readonly PartRecord[]> {
@@ -121,7 +123,7 @@ export async function ensureComponents(options: EnsureOptions): Promise<Componen
   }
 }
 
-/** Lets the link `current` point to the components of this run, for users and scripts. */
+/** Lets the link `current` point to the components of this run, for tests and scripts. */
 async function pointCurrentAt(cache: Cache, rootName: string): Promise<void> {
   const temporary = join(cache.directory, `current.${randomUUID()}`);
   await symlink(join("components", rootName), temporary);

@@ -1,4 +1,5 @@
-/** Gets all upstream programs and prints their paths. Arguments are the names of optional programs to get too. */
+/** Gets the upstream programs and prints their directory last: main.ts [--test-hosts] [OPTIONAL-PROGRAM…] */
+import { parseArgs } from "node:util";
 import { errorReport } from "@k8sd/lib/app-error.ts";
 import { ensureComponents } from "./ensure-components.ts";
 
@@ -12,9 +13,14 @@ const started = performance.now();
 const seconds = (): string => `${((performance.now() - started) / 1000).toFixed(1)} s`;
 
 try {
+  const { values, positionals } = parseArgs({
+    options: { "test-hosts": { type: "boolean", default: false } },
+    allowPositionals: true,
+  });
   const components = await ensureComponents({
     signal: stop.signal,
-    also: process.argv.slice(2),
+    also: positionals,
+    testHosts: values["test-hosts"],
     report: (line) => process.stderr.write(`[${seconds().padStart(8)}] ${line}\n`),
   });
   process.stderr.write(`[${seconds().padStart(8)}] All components are ready\n`);

@@ -47,6 +47,7 @@ export interface Selection {
   /** Names of optional programs. */
   readonly also: readonly string[];
   readonly images: readonly FeatureImage[];
+  readonly testHosts: boolean;
 }
 
 /** Returns the necessary parts, each with a cache key of all its inputs. */
@@ -55,8 +56,7 @@ export async function planParts(manifest: Manifest, selection: Selection, deps: 
   const layer = await layerPart(manifest.hostLayer, deps);
   return [
     ...(await Promise.all(programs.map((program) => programPart(program, deps)))),
-    layer,
-    await imagesPart(layer, deps),
+    ...(selection.testHosts ? [layer, await imagesPart(layer, deps)] : []),
     await typeDefinitionsPart(manifest.typeDefinitions, deps),
     ...(await Promise.all(selection.images.map((name) => featureImagePart(name, manifest, layer, deps)))),
     ...(selection.also.includes(conformanceTests) ? [await conformanceImagePart(manifest, deps)] : []),

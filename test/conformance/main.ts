@@ -34,6 +34,7 @@ async function run(): Promise<Result> {
 async function prepare(): Promise<{ readonly staged: Staged; readonly programs: string }> {
   const staged = await stage({ kubernetes: true });
   const components = await ensureComponents({
+    testHosts: true,
     also: [conformanceTests, conformanceTools],
     images: ["coredns", "local-path-provisioner", "busybox"],
     report: console.error,

@@ -8,7 +8,7 @@ import { findTestComponents } from "./test-layer.ts";
 const components = findTestComponents();
 const reason =
   hostsUnavailable() ??
-  (components === undefined ? "no components; get them with packaging/upstream/main.ts" : undefined);
+  (components === undefined ? "no components; get them with packaging/upstream/main.ts --test-hosts" : undefined);
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)("host with containerd", () => {

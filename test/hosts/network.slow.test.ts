@@ -8,7 +8,8 @@ import type { Host } from "./types.ts";
 
 const layer = findTestLayer();
 const reason =
-  hostsUnavailable() ?? (layer === undefined ? "no host layer; get it with packaging/upstream/main.ts" : undefined);
+  hostsUnavailable() ??
+  (layer === undefined ? "no host layer; get it with packaging/upstream/main.ts --test-hosts" : undefined);
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 /** The Node.js that runs these tests; it may be outside /usr. */

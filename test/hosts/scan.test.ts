@@ -6,7 +6,8 @@ import { findTestLayer } from "./test-layer.ts";
 
 const layer = findTestLayer();
 const reason =
-  hostsUnavailable() ?? (layer === undefined ? "no host layer; get it with packaging/upstream/main.ts" : undefined);
+  hostsUnavailable() ??
+  (layer === undefined ? "no host layer; get it with packaging/upstream/main.ts --test-hosts" : undefined);
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)("scanHost", () => {

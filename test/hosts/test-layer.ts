@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 
 /**
- * The components that `node -C source packaging/upstream/main.ts` got when it last ran: usr/ as a layer over a host's /usr, bin/ and
+ * The components that `node -C source packaging/upstream/main.ts --test-hosts` got when it last ran: usr/ as a layer over a host's /usr, bin/ and
  * images/. The tests in this folder do not get them themselves; tests that need them are skipped without them.
  */
 export function findTestComponents(): string | undefined {

@@ -42,7 +42,7 @@ describe("the command k8s of the npm package", () => {
       reject: false,
     });
     expect(result).toMatchObject({ exitCode: 3, stdout: "--check --mirror a b", stderr: "" });
-    expect((await readdir(directory)).toSorted()).toEqual(["dist", "install"]);
+    expect((await readdir(directory)).toSorted()).toEqual(["dist", "packaging"]);
   });
 
   test.skipIf(existsSync("/snap/k8s/current"))("explains what to do before the installation", async () => {

@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, utimes, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { featureImages } from "@k8sd/k8sd/core/components/feature-images.ts";
+import { execa } from "execa";
 import { describe, expect, it } from "vitest";
 import { ensureComponents } from "../../upstream/ensure-components.ts";
 import { pauseImage, webImage } from "../../upstream/images/names.ts";
@@ -26,7 +27,12 @@ describe("ensureComponents", () => {
     const from = join(directory.path, "folder");
     await fillFolder(from);
     const lines: string[] = [];
-    const options = { from, cache: join(directory.path, "cache"), report: (line: string) => lines.push(line) };
+    const options = {
+      from,
+      cache: join(directory.path, "cache"),
+      testHosts: true,
+      report: (line: string) => lines.push(line),
+    };
 
     const cold = await ensureComponents(options);
     expect(cold.programs.map((program) => program.source)).not.toContain("debian");
@@ -50,6 +56,29 @@ describe("ensureComponents", () => {
     expect(lines.filter((line) => !line.endsWith("in the cache"))).toEqual([
       expect.stringMatching(/^kubectl: kubectl 10/),
     ]);
+  });
+
+  it("gets only what a package contains, unless test hosts are asked for", async () => {
+    await using directory = await temporaryDirectory();
+    const from = join(directory.path, "folder");
+    await fillFolder(from);
+    const env = { K8SD_COMPONENTS_DIR: from, XDG_CACHE_HOME: directory.path };
+    // The command of snapcraft.yaml. The archive and the snap call ensureComponents with the same defaults.
+    const main = join(import.meta.dirname, "../../upstream/main.ts");
+    const { stdout } = await execa(process.execPath, ["-C", "source", main], { env, lines: true });
+    expect((await readdir(stdout.at(-1) ?? "")).toSorted()).toEqual(["bin", "manifests", "record.json"]);
+    const parts = await readdir(join(directory.path, "k8sd/parts"));
+    expect(parts.map((part) => part.replace(/-\w+$/, "")).toSorted()).toEqual([
+      "cni-plugins",
+      "containerd",
+      "etcd",
+      "kubectl",
+      "kubernetes",
+      "runc",
+      "type-definitions",
+    ]);
+    // Tests find their host layer by this link.
+    expect(await readdir(join(directory.path, "k8sd"))).not.toContain("current");
   });
 
   it("gets each part once for parallel calls", async () => {
@@ -94,7 +123,7 @@ describe("ensureComponents", () => {
     const from = join(directory.path, "folder");
     await fillFolder(from);
     const options = { from, cache: join(directory.path, "cache"), report: () => undefined };
-    const { bin, images } = await ensureComponents({ ...options, images: ["coredns", "busybox"] });
+    const { bin, images } = await ensureComponents({ ...options, testHosts: true, images: ["coredns", "busybox"] });
     expect(images.map((image) => image.name)).toEqual([
       pauseImage,
       webImage,
@@ -103,7 +132,7 @@ describe("ensureComponents", () => {
     ]);
     for (const image of images) expect((await readFile(image.archive)).length).toBeGreaterThan(1024);
     expect(await readdir(bin)).not.toContain("features");
-    expect((await ensureComponents(options)).images).toHaveLength(2);
+    expect((await ensureComponents({ ...options, testHosts: true })).images).toHaveLength(2);
   });
 
   it("rejects a missing folder before it downloads anything", async () => {

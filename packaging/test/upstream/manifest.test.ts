@@ -6,7 +6,7 @@ import { imagePrograms } from "../../upstream/feature-images.ts";
 import { fillTemplate, parseManifest, readManifest } from "../../upstream/manifest.ts";
 
 const repository = join(import.meta.dirname, "../../..");
-const file = join(repository, "snap", "components.yaml");
+const file = join(repository, "packaging/upstream/components.yaml");
 
 describe("packaging/upstream/components.yaml", () => {
   it("contains all upstream programs of a node", async () => {

@@ -81,7 +81,7 @@ export async function stageRelease(host: Host, snap: string, version: string): P
   });
   await mkdir(join(folder, "hooks"));
   for (const script of ["install.sh", "uninstall.sh"])
-    await cp(join(repository, "install", script), join(folder, script));
+    await cp(join(repository, "packaging/archive", script), join(folder, script));
   for (const hook of await readdir(join(repository, "snap/hooks"))) {
     await cp(join(repository, "snap/hooks", hook), join(folder, "hooks", hook));
   }
