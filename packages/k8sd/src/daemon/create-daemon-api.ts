@@ -42,17 +42,17 @@ import { createConfigure } from "../subsystems/configuration/change/configure.ts
 import { readExternalAccess, withAccess } from "../subsystems/configuration/change/external-datastore.ts";
 import { createPreview } from "../subsystems/configuration/change/preview.ts";
 import { createMigration } from "../subsystems/datastore/migrate/migrate.ts";
-import { createImages } from "../subsystems/images/images.ts";
+import { createImagesApi } from "../subsystems/images/api.ts";
 import { planBootstrap } from "../subsystems/membership/bootstrap/plan.ts";
 import { type BootstrapOrder, prepareBootstrap } from "../subsystems/membership/bootstrap/prepare.ts";
 import { createMembers } from "../subsystems/membership/join/admit-member.ts";
 import { createJoin } from "../subsystems/membership/join/join.ts";
 import { createTokenService } from "../subsystems/membership/tokens/token-service.ts";
 import { routeProtocol } from "../subsystems/network/routing/route-protocol.ts";
-import { createRecovery } from "../subsystems/recovery/recovery.ts";
-import { createStatus } from "../subsystems/status/status.ts";
+import { createRecoveryApi } from "../subsystems/recovery/api.ts";
+import { createStatusApi } from "../subsystems/status/api.ts";
 import { nodeVersions } from "../subsystems/status/versions.ts";
-import { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
+import { createUpgradeApi } from "../subsystems/upgrade/api.ts";
 
 export interface ClusterDeps extends NodeContext {
   readonly roster: Pick<Roster, "members" | "replace" | "heardAt">;
@@ -142,7 +142,7 @@ export function createDaemonApi(deps: ClusterDeps) {
     memberName: () => identity.read()?.node.spec.name,
   });
 
-  const recovery = createRecovery({ ...deps, paths: host.paths, member });
+  const recovery = createRecoveryApi({ ...deps, paths: host.paths, member });
 
   function typedRun(run: OperationRun): { id: string; events: OperationRun["events"]; result: Promise<NodeStatus> } {
     return { id: run.id, events: run.events, result: run.result as Promise<NodeStatus> };
@@ -182,7 +182,7 @@ export function createDaemonApi(deps: ClusterDeps) {
       return deferredRun<NodeStatus>(requestId, beginBootstrap(order, requestId));
     },
 
-    ...createStatus({ ...deps, contact, member, moving: migration.moving }),
+    ...createStatusApi({ ...deps, contact, member, moving: migration.moving }),
     nodeVersions: (signal: AbortSignal) => nodeVersions(deps, signal),
 
     async kubeconfig(server: string): Promise<string> {
@@ -253,9 +253,9 @@ export function createDaemonApi(deps: ClusterDeps) {
       ...createRestore({ ...deps, kubernetes: deps.kubernetes }),
     },
 
-    upgrade: createUpgrade({ ...deps, paths: host.paths, contact }),
+    upgrade: createUpgradeApi({ ...deps, paths: host.paths, contact }),
 
-    images: createImages({ ...deps, paths: host.paths, contact }),
+    images: createImagesApi({ ...deps, paths: host.paths, contact }),
 
     audit: (limit: number) => deps.audit.latest(limit),
 

@@ -12,7 +12,7 @@ import type { Roster } from "../core/peers/roster.ts";
 import { createLeave } from "../subsystems/membership/leave/leave.ts";
 import { createCleanUpMember } from "../subsystems/membership/remove/clean-up-member.ts";
 import { createRemove } from "../subsystems/membership/remove/remove.ts";
-import { createOrphanCollector } from "../subsystems/membership/remove/remove-orphans.ts";
+import { removeOrphans } from "../subsystems/membership/remove/remove-orphans.ts";
 
 export interface RemovalDeps extends NodeContext {
   readonly roster: Roster;
@@ -65,7 +65,7 @@ export function createRemoval(deps: RemovalDeps) {
     cleanUp,
     announce,
     others,
-    orphans: createOrphanCollector({ ...deps, self }),
+    orphans: removeOrphans({ ...deps, self }),
     link,
     /** Cleans up after the cluster has removed this node. */
     wasRemoved: async (): Promise<void> => {

@@ -88,14 +88,14 @@ import type { RestoreOrder } from "../subsystems/backup/restore/restore.ts";
 import type { SaveOrder } from "../subsystems/backup/snapshots.ts";
 import type { ConfigureOrder } from "../subsystems/configuration/change/configure.ts";
 import type { MigrateOrder } from "../subsystems/datastore/migrate/migrate.ts";
-import type { ImportOrder } from "../subsystems/images/images.ts";
+import type { ImportOrder } from "../subsystems/images/api.ts";
 import type { BootstrapOrder } from "../subsystems/membership/bootstrap/prepare.ts";
 import type { JoinOrder } from "../subsystems/membership/join/prepare.ts";
 import type { LeaveOrder } from "../subsystems/membership/leave/leave.ts";
 import type { RemoveOrder } from "../subsystems/membership/remove/remove.ts";
 import type { TokenOrder } from "../subsystems/membership/tokens/issue-join-token.ts";
-import type { RecoverOrder } from "../subsystems/recovery/recovery.ts";
-import type { UpgradeOrder } from "../subsystems/upgrade/upgrade.ts";
+import type { RecoverOrder } from "../subsystems/recovery/api.ts";
+import type { UpgradeOrder } from "../subsystems/upgrade/api.ts";
 
 /** Clients compare these texts. All but "online" reject requests that are not allowed before the bootstrap. */
 export type DatabaseStatus =

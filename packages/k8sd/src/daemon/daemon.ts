@@ -31,7 +31,7 @@ import { createIdentityStore } from "../core/node-db/identity.ts";
 import { createJournal } from "../core/node-db/journal.ts";
 import { openNodeDb } from "../core/node-db/node-db.ts";
 import { createRosterStore } from "../core/node-db/roster-store.ts";
-import { type Reconciler, runReconciler } from "../core/operations/controller.ts";
+import { type Controller, runController } from "../core/operations/controller.ts";
 import { createFaultPoints } from "../core/operations/fault-points.ts";
 import type { OperationKind } from "../core/operations/plan.ts";
 import { createRunner } from "../core/operations/runner.ts";
@@ -44,18 +44,18 @@ import { createMemberMesh } from "../core/peers/run-mesh.ts";
 import { generateKey, privateKeyPem } from "../core/pki/keys.ts";
 import { createSealFile } from "../core/secrets/seal.ts";
 import { version } from "../core/version.ts";
-import { createAddressFollower } from "../subsystems/address/follow-address.ts";
+import { followAddress } from "../subsystems/address/follow-address.ts";
 import { createAgentApiStore } from "../subsystems/agent-api/store.ts";
 import { createAgentSwitch } from "../subsystems/agent-api/switch.ts";
-import { createCertificateRenewal } from "../subsystems/certificates/renew-certificates.ts";
-import { createNodeController } from "../subsystems/configuration/apply/apply-config.ts";
+import { renewCertificates } from "../subsystems/certificates/renew-certificates.ts";
+import { applyConfig } from "../subsystems/configuration/apply/apply-config.ts";
 import { createInvitations } from "../subsystems/membership/add-node/invitations.ts";
 import { createInvitationStore } from "../subsystems/membership/add-node/store.ts";
 import { originalOfLeave } from "../subsystems/membership/leave/plan.ts";
 import { createDeadWatch } from "../subsystems/membership/remove/find-dead-nodes.ts";
 import { createDeadNodes } from "../subsystems/membership/remove/remove-dead-nodes.ts";
-import { createNameServers } from "../subsystems/network/follow-name-servers.ts";
-import { createEpochFollower } from "../subsystems/recovery/follow-epoch.ts";
+import { followNameServers } from "../subsystems/network/follow-name-servers.ts";
+import { followEpoch } from "../subsystems/recovery/follow-epoch.ts";
 import { daemonMetrics } from "../subsystems/status/daemon-metrics.ts";
 import { nodeHistory } from "../subsystems/status/history.ts";
 import { createSamples } from "../subsystems/status/samples.ts";
@@ -113,7 +113,7 @@ export async function runDaemon(options: DaemonOptions, log: Logger, asked: Abor
   const audit = createAudit(db, now);
   const samples = createSamples(db, now);
   const notices = createNotices();
-  const nameServers = createNameServers({
+  const nameServers = followNameServers({
     ...{ host, notices },
     member: () => identity.read(),
     config: () => config.current()?.config,
@@ -283,7 +283,7 @@ export async function runDaemon(options: DaemonOptions, log: Logger, asked: Abor
     log.warn({ error: errorText(error) }, "Cannot write the name servers for Pods");
   });
   let isRecovering = false;
-  const certificates = createCertificateRenewal({
+  const certificates = renewCertificates({
     ...contextOf("certificates"),
     identity: { read: active },
     isBusy: () => isRecovering && journal.unfinished().length > 0,
@@ -313,9 +313,9 @@ export async function runDaemon(options: DaemonOptions, log: Logger, asked: Abor
   await Promise.race([settled, sleep(settleMs, stop)]).catch(() => {
     // Told to stop, as above.
   });
-  const run = (controller: Reconciler, module: string): void =>
-    void background.push(runReconciler(controller, log.child({ module }), stop));
-  const epoch = createEpochFollower({
+  const run = (controller: Controller, module: string): void =>
+    void background.push(runController(controller, log.child({ module }), stop));
+  const epoch = followEpoch({
     ...contextOf("recovery"),
     ...{ heardEpoch: mesh.epoch, paths, copies },
     member: active,
@@ -326,13 +326,13 @@ export async function runDaemon(options: DaemonOptions, log: Logger, asked: Abor
   });
   run(epoch, "recovery");
   run(
-    createNodeController({
+    applyConfig({
       ...contextOf("update"),
       ...{ identity: { ...identity, read: active }, config, members: roster.members, version },
     }),
     "update",
   );
-  const address = createAddressFollower({
+  const address = followAddress({
     ...contextOf("address"),
     identity: { ...identity, read: active },
     start: cluster.address.start,
@@ -340,8 +340,8 @@ export async function runDaemon(options: DaemonOptions, log: Logger, asked: Abor
   run(address, "address");
   run(nameServers, "name-servers");
   run(certificates, "certificates");
-  run(agentApi.reconciler, "agent-api");
-  run(invitations.reconciler, "invitations");
+  run(agentApi.controller, "agent-api");
+  run(invitations.controller, "invitations");
   started = true;
   log.info({ socket: paths.controlSocket, member: identity.read()?.node.spec.name }, "Started");
   await untilAborted(stop);

@@ -14,64 +14,63 @@ import type { KnownConfig } from "../core/node/cluster-config.ts";
 import { type Connections, connectDatastore, datastoreOptions } from "../core/node/connections.ts";
 import type { NodeContext } from "../core/node/context.ts";
 import type { LocalNode } from "../core/node/record.ts";
-import type { Reconciler } from "../core/operations/controller.ts";
+import type { Controller } from "../core/operations/controller.ts";
 import { connectToControlPlane } from "../core/peers/any-control-plane.ts";
 import type { PeerClient } from "../core/peers/client.ts";
 import type { Roster } from "../core/peers/roster.ts";
 import type { MemberMesh } from "../core/peers/run-mesh.ts";
-import { createOwnAddress, createOwnRecord } from "../subsystems/address/update-own-record.ts";
-import { createAuthorization } from "../subsystems/auth/authorized-members.ts";
-import {
-  createSnapshotsReconciler,
-  type SnapshotsReconcilerDeps,
-} from "../subsystems/backup/save-scheduled-snapshots.ts";
-import { createAuthorityFollower } from "../subsystems/certificates/rotate-ca/controller.ts";
-import { createSealKeyFollower } from "../subsystems/certificates/rotate-seal-key/controller.ts";
-import { createRequestSigner } from "../subsystems/certificates/sign-requests.ts";
-import { createClusterConfigMap } from "../subsystems/configuration/cluster-config-map.ts";
-import { createNodeLabels } from "../subsystems/configuration/node-labels.ts";
-import { createOwnLabels } from "../subsystems/configuration/own-labels.ts";
-import { createDatastoreUpkeep } from "../subsystems/datastore/datastore-upkeep.ts";
-import { createDiskWatch } from "../subsystems/datastore/watch-disk.ts";
+import { reportOwnAddress } from "../subsystems/address/report-own-address.ts";
+import { updateOwnRecord } from "../subsystems/address/update-own-record.ts";
+import { authorizeMembers } from "../subsystems/auth/authorize-members.ts";
+import { type ScheduledSnapshotsDeps, saveScheduledSnapshots } from "../subsystems/backup/save-scheduled-snapshots.ts";
+import { followCaRotation } from "../subsystems/certificates/rotate-ca/follow-ca-rotation.ts";
+import { followSealKey } from "../subsystems/certificates/rotate-seal-key/follow-seal-key.ts";
+import { signRequests } from "../subsystems/certificates/sign-requests.ts";
+import { labelNodes } from "../subsystems/configuration/label-nodes.ts";
+import { labelOwnNode } from "../subsystems/configuration/label-own-node.ts";
+import { publishConfigMap } from "../subsystems/configuration/publish-config-map.ts";
+import { defragmentDatastore } from "../subsystems/datastore/defragment-datastore.ts";
+import { watchDisk } from "../subsystems/datastore/watch-disk.ts";
 import { keepsFeatures } from "../subsystems/features/keeps-features.ts";
-import { createFeatures } from "../subsystems/features/run-features.ts";
-import { createImageFollower } from "../subsystems/images/follow-image-archives.ts";
-import type { createImages } from "../subsystems/images/images.ts";
+import { runFeatures } from "../subsystems/features/run-features.ts";
+import type { createImagesApi } from "../subsystems/images/api.ts";
+import { followImageArchives } from "../subsystems/images/follow-image-archives.ts";
 import type { FailedImports } from "../subsystems/images/import-images.ts";
-import { createImageKeeper } from "../subsystems/images/repeat-image-import.ts";
-import { createApiServers } from "../subsystems/membership/api-server-endpoints.ts";
-import { createMembershipCheck } from "../subsystems/membership/check-own-membership.ts";
-import { createLedgerFollower, createMembersPoll } from "../subsystems/membership/follow-members.ts";
+import { repeatImageImport } from "../subsystems/images/repeat-image-import.ts";
+import { checkOwnMembership } from "../subsystems/membership/check-own-membership.ts";
+import { followApiServers } from "../subsystems/membership/follow-api-servers.ts";
+import { followLedger } from "../subsystems/membership/follow-ledger.ts";
+import { pollMembers } from "../subsystems/membership/poll-members.ts";
 import type { CleanUpMember } from "../subsystems/membership/remove/clean-up-member.ts";
-import { createLeaving } from "../subsystems/membership/remove/finish-removals.ts";
+import { finishRemovals } from "../subsystems/membership/remove/finish-removals.ts";
 import type { DeadNodes } from "../subsystems/membership/remove/remove-dead-nodes.ts";
-import { createJoinTokensSweep } from "../subsystems/membership/tokens/sweep-join-tokens.ts";
-import { createPodFirewall } from "../subsystems/network/firewall/pod-firewall.ts";
-import { createNetworkPolicies } from "../subsystems/network/policies/network-policies.ts";
-import { createPodNetworkCheck } from "../subsystems/network/probe/check.ts";
+import { sweepJoinTokens } from "../subsystems/membership/tokens/sweep-join-tokens.ts";
+import { applyPodFirewall } from "../subsystems/network/firewall/apply-pod-firewall.ts";
+import { enforcePolicies } from "../subsystems/network/policies/enforce-policies.ts";
+import { checkPodNetwork } from "../subsystems/network/probe/check-pod-network.ts";
 import { createOtherPodProbes } from "../subsystems/network/probe/other-nodes.ts";
+import { enableForwarding } from "../subsystems/network/routing/enable-forwarding.ts";
+import { filterTunnels } from "../subsystems/network/routing/filter-tunnels.ts";
 import { createPodEncryption } from "../subsystems/network/routing/pod-encryption.ts";
-import { createPodForwarding } from "../subsystems/network/routing/pod-forwarding.ts";
-import { createRoutes, readKernelRoutes } from "../subsystems/network/routing/pod-routes.ts";
-import { createServiceRoutes } from "../subsystems/network/routing/service-routes.ts";
-import { createTunnelFirewall } from "../subsystems/network/routing/tunnel-firewall.ts";
+import { readKernelRoutes, routePods } from "../subsystems/network/routing/route-pods.ts";
+import { routeServices } from "../subsystems/network/routing/route-services.ts";
 import { encryptionPossible, findWireguardObstacle } from "../subsystems/network/routing/wireguard.ts";
-import { createCheckpointCleaner } from "../subsystems/repair/kubelet-checkpoints.ts";
-import { createLeaderLeases } from "../subsystems/repair/release-leader-leases.ts";
-import { createRuntimeSocket } from "../subsystems/repair/runtime-socket.ts";
-import { createNodeState } from "../subsystems/status/publish-node-state.ts";
-import { createSampler } from "../subsystems/status/record-samples.ts";
-import { createClusterCheck } from "../subsystems/status/report-unready-nodes.ts";
+import { releaseLeaderLeases } from "../subsystems/repair/release-leader-leases.ts";
+import { repairKubeletCheckpoints } from "../subsystems/repair/repair-kubelet-checkpoints.ts";
+import { repairRuntimeSocket } from "../subsystems/repair/repair-runtime-socket.ts";
+import { publishNodeState } from "../subsystems/status/publish-node-state.ts";
+import { recordSamples } from "../subsystems/status/record-samples.ts";
+import { reportUnreadyNodes } from "../subsystems/status/report-unready-nodes.ts";
 import type { Samples } from "../subsystems/status/samples.ts";
-import { createClockWatch } from "../subsystems/status/watch-clock.ts";
-import { createPortWatch } from "../subsystems/status/watch-ports.ts";
+import { watchClock } from "../subsystems/status/watch-clock.ts";
+import { watchPorts } from "../subsystems/status/watch-ports.ts";
+import type { createUpgradeApi } from "../subsystems/upgrade/api.ts";
 import { createReleaseCheck } from "../subsystems/upgrade/checks/check-release.ts";
 import { createReleases } from "../subsystems/upgrade/checks/releases.ts";
-import { createRefreshHold } from "../subsystems/upgrade/hold-refresh.ts";
-import { createUpgradeLeader } from "../subsystems/upgrade/lead-upgrade.ts";
-import { createUpgradeTurn } from "../subsystems/upgrade/take-upgrade-turn.ts";
-import type { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
-import { createUpgradeObject } from "../subsystems/upgrade/upgrade-object.ts";
+import { holdRefresh } from "../subsystems/upgrade/hold-refresh.ts";
+import { leadUpgrade } from "../subsystems/upgrade/lead-upgrade.ts";
+import { publishUpgradeObject } from "../subsystems/upgrade/publish-upgrade-object.ts";
+import { upgradeOwnNode } from "../subsystems/upgrade/upgrade-own-node.ts";
 
 export interface ControllerDeps extends NodeContext {
   readonly roster: Roster;
@@ -81,21 +80,21 @@ export interface ControllerDeps extends NodeContext {
   readonly peers: () => readonly string[];
   readonly removal: {
     readonly cleanUp: CleanUpMember;
-    readonly orphans: Reconciler;
+    readonly orphans: Controller;
     readonly link: () => Promise<PeerClient | undefined>;
     readonly wasRemoved: () => Promise<void>;
   };
   readonly deadNodes: DeadNodes;
   readonly samples: Pick<Samples, "add">;
-  readonly snapshots: SnapshotsReconcilerDeps["snapshots"];
+  readonly snapshots: ScheduledSnapshotsDeps["snapshots"];
   readonly sealKey: { readonly follow: (signal: AbortSignal) => Promise<SealKeyState> };
   readonly authorities: {
     readonly onControlPlane: (signal: AbortSignal) => Promise<boolean>;
     readonly onWorker: (signal: AbortSignal) => Promise<boolean>;
   };
   readonly sweepJoinTokens: (signal: AbortSignal) => Promise<unknown>;
-  readonly upgrade: Pick<ReturnType<typeof createUpgrade>, "candidates" | "report">;
-  readonly images: Pick<ReturnType<typeof createImages>, "report">;
+  readonly upgrade: Pick<ReturnType<typeof createUpgradeApi>, "candidates" | "report">;
+  readonly images: Pick<ReturnType<typeof createImagesApi>, "report">;
   /** Why this node is not ready; "" when it is. */
   readonly unready: (signal: AbortSignal) => Promise<string>;
 }
@@ -108,41 +107,41 @@ export function createMemberControllers(
   input: LocalNode,
   connections: Connections,
   deps: ControllerDeps,
-): readonly Reconciler[] {
+): readonly Controller[] {
   const { host, log, roster, mesh } = deps;
 
-  const controlPlaneReconcilers = (): readonly Reconciler[] => [
-    createLedgerFollower(input, {
+  const controlPlaneControllers = (): readonly Controller[] => [
+    followLedger(input, {
       roster,
       datastore: connections.datastore,
       config: deps.config,
       seen: mesh.publish,
     }),
-    createJoinTokensSweep({ sweep: deps.sweepJoinTokens }),
-    createSealKeyFollower(deps.sealKey),
-    createLeaving(input.nodeId, {
+    sweepJoinTokens({ sweep: deps.sweepJoinTokens }),
+    followSealKey(deps.sealKey),
+    finishRemovals(input.nodeId, {
       connections,
       members: roster.members,
       cleanUp: deps.removal.cleanUp,
       now: deps.now,
     }),
     deps.removal.orphans,
-    deps.deadNodes.reconciler(input.nodeId),
-    createSnapshotsReconciler(input.nodeId, {
+    deps.deadNodes.controller(input.nodeId),
+    saveScheduledSnapshots(input.nodeId, {
       snapshots: deps.snapshots,
       members: roster.members,
       log: log.child({ module: "snapshot" }),
       now: deps.now,
     }),
-    createUpgradeLeader({
+    leadUpgrade({
       datastore: connections.datastore,
       kube: input.kubernetes ? connections.kube : undefined,
       members: deps.upgrade.candidates,
       notices: deps.notices,
       log: log.child({ module: "upgrade" }),
     }),
-    createOwnAddress(input, { connect: (spec) => connectDatastore(spec), peers: deps.peers }),
-    createOwnRecord(input.nodeId, {
+    reportOwnAddress(input, { connect: (spec) => connectDatastore(spec), peers: deps.peers }),
+    updateOwnRecord(input.nodeId, {
       datastore: connections.datastore,
       versions: deps.versions,
       meshPeer: deps.nodeKey.meshPeer,
@@ -150,31 +149,31 @@ export function createMemberControllers(
     ...(datastoreKind(input.spec.datastore) === "external"
       ? []
       : [
-          createDatastoreUpkeep({
+          defragmentDatastore({
             connect: () => datastoreOptions(input.spec),
             datastore: connections.datastore,
             log: log.child({ module: "datastore" }),
             now: deps.now,
           }),
-          createDiskWatch(input.spec.datastore.engine === "etcd" ? host.paths.etcd : host.paths.datastore, deps),
+          watchDisk(input.spec.datastore.engine === "etcd" ? host.paths.etcd : host.paths.datastore, deps),
         ]),
-    ...(input.kubernetes ? [createAuthorization(input, { members: roster.members })] : []),
+    ...(input.kubernetes ? [authorizeMembers(input, { members: roster.members })] : []),
   ];
 
   /** The work of a control plane in Kubernetes. */
-  const clusterReconcilers = (): readonly Reconciler[] => [
-    createNodeLabels(() => deps.member().node.spec, {
+  const clusterControllers = (): readonly Controller[] => [
+    labelNodes(() => deps.member().node.spec, {
       kube: connections.kube,
       members: roster.members,
       ledger: async () => createLedger(await connections.datastore()),
     }),
-    createLeaderLeases(input.nodeId, {
+    releaseLeaderLeases(input.nodeId, {
       kube: connections.kube,
       members: roster.members,
       bootedAt: () => bootedAt(deps.now()),
     }),
-    createClusterConfigMap({ ...deps, ...connections }),
-    createFeatures({
+    publishConfigMap({ ...deps, ...connections }),
+    runFeatures({
       ...{ config: deps.config, now: deps.now, log: log.child({ module: "features" }) },
       ...{ datastore: connections.datastore, kube: connections.kube, manifests: host.paths.manifests },
       isTurn: async (signal) => {
@@ -182,20 +181,20 @@ export function createMemberControllers(
         return upgrade === undefined || keepsFeatures(upgrade, input.nodeId, isAlive);
       },
     }),
-    createUpgradeObject({ ...deps, ...connections }),
-    createRequestSigner({ ...deps, ...connections, node: () => deps.member().node, members: roster.members }),
-    createClusterCheck({ name: input.spec.name, notices: deps.notices, kube: connections.kube }),
+    publishUpgradeObject({ ...deps, ...connections }),
+    signRequests({ ...deps, ...connections, node: () => deps.member().node, members: roster.members }),
+    reportUnreadyNodes({ name: input.spec.name, notices: deps.notices, kube: connections.kube }),
   ];
 
-  const workerReconcilers = (): readonly Reconciler[] => [
-    createMembersPoll(input, {
+  const workerControllers = (): readonly Controller[] => [
+    pollMembers(input, {
       roster,
       mesh,
       config: deps.config,
       nodeKey: deps.nodeKey,
       now: deps.now,
     }),
-    ...(input.kubernetes ? [createApiServers(input, { roster, mesh })] : []),
+    ...(input.kubernetes ? [followApiServers(input, { roster, mesh })] : []),
   ];
 
   const isAlive = (id: string): boolean => mesh.liveness()?.get(id)?.state === "alive";
@@ -210,10 +209,10 @@ export function createMemberControllers(
   };
 
   /** What this node and its Pods tell of themselves. */
-  function selfReconcilers({ nodeId, spec: { name, paths, role, network } }: LocalNode): readonly Reconciler[] {
+  function selfControllers({ nodeId, spec: { name, paths, role, network } }: LocalNode): readonly Controller[] {
     let probe: readonly string[] = [];
     const hasPodNetwork = network.nodePodCidrs.length > 0;
-    const nodeState = createNodeState({
+    const nodeState = publishNodeState({
       name,
       tellsReadiness: role === "worker",
       notices: deps.notices,
@@ -230,9 +229,9 @@ export function createMemberControllers(
     const publish = (addresses: readonly string[]): void => {
       probe = addresses;
     };
-    const check = createPodNetworkCheck(() => deps.member().node.spec, { ...deps, others, publish });
+    const check = checkPodNetwork(() => deps.member().node.spec, { ...deps, others, publish });
     return [
-      createOwnLabels({ name, paths, kube: kubeAs("kubelet"), versions: deps.versions }),
+      labelOwnNode({ name, paths, kube: kubeAs("kubelet"), versions: deps.versions }),
       nodeState,
       ...(hasPodNetwork ? [check] : []),
     ];
@@ -244,9 +243,9 @@ export function createMemberControllers(
     throw new AppError("unavailable", "cannot ask the cluster: no other control plane is known");
   };
 
-  const imageReconcilers = (role: LocalNode["spec"]["role"]): readonly Reconciler[] => {
+  const imageControllers = (role: LocalNode["spec"]["role"]): readonly Controller[] => {
     const failed: FailedImports = new Map();
-    const follower = createImageFollower({
+    const follower = followImageArchives({
       ...{ host, notices: deps.notices, failed, idleMs: imagesMs[role] },
       report: async (report, signal) =>
         role === "worker"
@@ -255,10 +254,10 @@ export function createMemberControllers(
       fetch: async (id, from, signal) => (await ask()).archive(id, from, signal),
       isBusy: () => deps.journal.unfinished().length > 0,
     });
-    return [createImageKeeper(() => deps.member().node, deps, failed), follower];
+    return [repeatImageImport(() => deps.member().node, deps, failed), follower];
   };
 
-  const upgradeTurn = ({ kubernetes, spec: { role } }: LocalNode): Reconciler => {
+  const upgradeTurn = ({ kubernetes, spec: { role } }: LocalNode): Controller => {
     /** A control plane of an earlier version has no such endpoint. */
     const fromEarlierVersion = (error: unknown): UpgradeReportResponse => {
       if (isKind(error, "not-found")) return { active: false };
@@ -267,7 +266,7 @@ export function createMemberControllers(
     const cluster = kubernetes && role === "control-plane" ? connections : undefined;
     const { kube, datastore } = cluster ?? {};
     const findProblems = createReleaseCheck({ run: host.run, kube, datastore, now: deps.now });
-    return createUpgradeTurn({
+    return upgradeOwnNode({
       releases: createReleases(host),
       findProblems: (release, signal) => findProblems(deps.member().node, release, signal),
       unready: deps.unready,
@@ -279,9 +278,9 @@ export function createMemberControllers(
     });
   };
 
-  const networkReconcilers = (): readonly Reconciler[] => {
+  const networkControllers = (): readonly Controller[] => {
     const node = (): LocalNode => deps.member().node;
-    const always = [createPodForwarding(node, deps), createServiceRoutes(() => node().spec, host)];
+    const always = [enableForwarding(node, deps), routeServices(() => node().spec, host)];
     if (input.spec.network.nodePodCidrs.length === 0) return always;
     const tunnels = { members: roster.members, tunnelPort: () => tunnelPort(deps.config.current()?.config) };
     const encryption = createPodEncryption(input.nodeId, {
@@ -291,36 +290,36 @@ export function createMemberControllers(
     });
     return [
       ...always,
-      createRoutes(input.nodeId, { run: host.run, ...tunnels, encryption, kernelRoutes: readKernelRoutes }),
-      createTunnelFirewall({ host, ...tunnels }),
-      createPodFirewall(() => node().spec, host),
-      createNetworkPolicies(() => node().spec, { ...deps, kube: kubeAs("proxy") }),
+      routePods(input.nodeId, { run: host.run, ...tunnels, encryption, kernelRoutes: readKernelRoutes }),
+      filterTunnels({ host, ...tunnels }),
+      applyPodFirewall(() => node().spec, host),
+      enforcePolicies(() => node().spec, { ...deps, kube: kubeAs("proxy") }),
     ];
   };
 
-  function kubernetesReconcilers(): readonly Reconciler[] {
+  function kubernetesControllers(): readonly Controller[] {
     const { paths, role } = input.spec;
     const probe = async (signal: AbortSignal) => (await connections.kube()).raw("/readyz", { signal });
     return [
-      createRuntimeSocket({ paths, services: host.services, log }),
-      createCheckpointCleaner(paths.kubeletRoot, log),
-      ...imageReconcilers(role),
-      ...networkReconcilers(),
+      repairRuntimeSocket({ paths, services: host.services, log }),
+      repairKubeletCheckpoints(paths.kubeletRoot, log),
+      ...imageControllers(role),
+      ...networkControllers(),
       ...(role === "worker"
-        ? selfReconcilers(input)
-        : afterApiServer([...selfReconcilers(input), ...clusterReconcilers()], probe)),
+        ? selfControllers(input)
+        : afterApiServer([...selfControllers(input), ...clusterControllers()], probe)),
     ];
   }
 
   return [
-    createMembershipCheck(() => deps.member().node, {
+    checkOwnMembership(() => deps.member().node, {
       members: roster.members,
       notices: deps.notices,
       link: deps.removal.link,
       removed: deps.removal.wasRemoved,
     }),
-    createAuthorityFollower(input.spec.role, deps.authorities),
-    createPortWatch(deps.member, {
+    followCaRotation(input.spec.role, deps.authorities),
+    watchPorts(deps.member, {
       members: roster.members,
       notices: deps.notices,
       contact: (id) => contactOf(mesh.liveness()?.get(id), deps.now()),
@@ -329,9 +328,9 @@ export function createMemberControllers(
         return (await connectToControlPlane([address], deps.member().node, link)).ask("checkPorts", {}, signal);
       },
     }),
-    createClockWatch({ liveness: mesh.liveness, notices: deps.notices }),
+    watchClock({ liveness: mesh.liveness, notices: deps.notices }),
     upgradeTurn(input),
-    createSampler({
+    recordSamples({
       samples: deps.samples,
       name: input.spec.name,
       directory: host.paths.state,
@@ -342,8 +341,8 @@ export function createMemberControllers(
     }),
     ...(host.snapPackage === undefined
       ? []
-      : [createRefreshHold(host.snapPackage, { members: roster.members, log: log.child({ module: "snap" }) })]),
-    ...(input.spec.role === "worker" ? workerReconcilers() : controlPlaneReconcilers()),
-    ...(input.kubernetes ? kubernetesReconcilers() : []),
+      : [holdRefresh(host.snapPackage, { members: roster.members, log: log.child({ module: "snap" }) })]),
+    ...(input.spec.role === "worker" ? workerControllers() : controlPlaneControllers()),
+    ...(input.kubernetes ? kubernetesControllers() : []),
   ];
 }

@@ -6,7 +6,7 @@ import { exists } from "@k8sd/lib/read-file.ts";
 import { listenTls, type TlsListener } from "../core/http/listeners.ts";
 import { type Connections, createConnections } from "../core/node/connections.ts";
 import type { MemberRuntime } from "../core/node/context.ts";
-import { type Reconciler, runReconciler } from "../core/operations/controller.ts";
+import { type Controller, runController } from "../core/operations/controller.ts";
 import { type ControllerDeps, createMemberControllers } from "./member-controllers.ts";
 
 export interface MemberOptions {
@@ -72,7 +72,7 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
    * Opens the listener with retries, so that a port in use at the start does not keep the daemon from answering on its
    * socket.
    */
-  const keepOpen = (address: string): Reconciler => ({
+  const keepOpen = (address: string): Controller => ({
     name: "listener",
     reconcile: async () => {
       await open(address);
@@ -89,11 +89,11 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
       if (running !== undefined || input === undefined || deps.original() !== undefined) return;
       const stop = new AbortController();
       const connections = createConnections(input.spec, deps.peers);
-      const reconcilers = [keepOpen(input.spec.k8sdAddress), ...createMemberControllers(input, connections, deps)];
+      const controllers = [keepOpen(input.spec.k8sdAddress), ...createMemberControllers(input, connections, deps)];
       const { promise: ended, resolve } = Promise.withResolvers<unknown>();
       // Controllers use the connections as soon as they run.
       running = { stop, ended, connections };
-      const runs = reconcilers.map((each) => runReconciler(each, log.child({ module: "reconcile" }), stop.signal));
+      const runs = controllers.map((each) => runController(each, log.child({ module: "reconcile" }), stop.signal));
       resolve(Promise.all([mesh.run(input, stop.signal), ...runs]));
     },
     connections: () => {

@@ -1,6 +1,7 @@
 import type { Endpoint } from "../core/http/endpoint.ts";
 import { address } from "../subsystems/address/routes.ts";
 import { agentApi } from "../subsystems/agent-api/routes.ts";
+import { capi } from "../subsystems/auth/capi-routes.ts";
 import { authTokens } from "../subsystems/auth/token-routes.ts";
 import { nodeAccess } from "../subsystems/auth/webhook-routes.ts";
 import { snapshots } from "../subsystems/backup/routes.ts";
@@ -8,8 +9,7 @@ import { certificates } from "../subsystems/certificates/routes.ts";
 import { clusterConfig } from "../subsystems/configuration/routes.ts";
 import { datastore } from "../subsystems/datastore/routes.ts";
 import { images } from "../subsystems/images/routes.ts";
-import { capi } from "../subsystems/membership/routes/capi.ts";
-import { cluster } from "../subsystems/membership/routes/cluster.ts";
+import { cluster } from "../subsystems/membership/routes/bootstrap.ts";
 import { joinTokens } from "../subsystems/membership/routes/join-tokens.ts";
 import { members } from "../subsystems/membership/routes/members.ts";
 import { recovery } from "../subsystems/recovery/routes.ts";

@@ -1,5 +1,5 @@
 import { poll } from "@k8sd/lib/wait.ts";
-import type { Reconciler } from "../operations/controller.ts";
+import type { Controller } from "../operations/controller.ts";
 
 /** Then the controllers run without it, because some of them find out why it does not answer. */
 const patienceMs = 60_000;
@@ -11,10 +11,10 @@ const lookMs = 500;
  * @param probe throws while it is not ready
  */
 export function afterApiServer(
-  reconcilers: readonly Reconciler[],
+  controllers: readonly Controller[],
   probe: (signal: AbortSignal) => Promise<unknown>,
   limitMs = patienceMs,
-): readonly Reconciler[] {
+): readonly Controller[] {
   async function wait(signal: AbortSignal): Promise<void> {
     const options = { what: "see kube-apiserver ready", deadlineMs: limitMs, intervalMs: lookMs, signal };
     await poll(
@@ -27,12 +27,12 @@ export function afterApiServer(
     ).catch(() => signal.throwIfAborted());
   }
   let waited: Promise<void> | undefined;
-  return reconcilers.map((reconciler) => ({
-    name: reconciler.name,
+  return controllers.map((controller) => ({
+    name: controller.name,
     reconcile: async (signal) => {
       waited ??= wait(signal);
       await waited;
-      return reconciler.reconcile(signal);
+      return controller.reconcile(signal);
     },
   }));
 }

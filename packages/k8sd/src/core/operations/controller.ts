@@ -3,7 +3,7 @@ import { sleep } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
 
 /** Compares the wanted with the actual state and corrects differences. Safe to run at any time. */
-export interface Reconciler {
+export interface Controller {
   readonly name: string;
   /** @returns milliseconds until the next run */
   reconcile(signal: AbortSignal): Promise<number>;
@@ -13,18 +13,18 @@ export interface Reconciler {
 const firstRetryMs = 500;
 const lastRetryMs = 30_000;
 
-/** Runs a reconciler until the signal. Errors are logged and retried; they never end the loop. */
-export async function runReconciler(reconciler: Reconciler, log: Logger, signal: AbortSignal): Promise<void> {
+/** Runs a controller until the signal. Errors are logged and retried; they never end the loop. */
+export async function runController(controller: Controller, log: Logger, signal: AbortSignal): Promise<void> {
   for (let failures = 0; !signal.aborted; ) {
     let pause: number;
     try {
-      pause = await reconciler.reconcile(signal);
+      pause = await controller.reconcile(signal);
       failures = 0;
     } catch (error) {
       if (signal.aborted) return;
       pause = Math.min(firstRetryMs * 2 ** failures, lastRetryMs);
       failures = Math.min(failures + 1, 10);
-      log.warn({ reconciler: reconciler.name, error: errorText(error), pause }, "Cannot reconcile, retrying");
+      log.warn({ controller: controller.name, error: errorText(error), pause }, "Cannot reconcile, retrying");
     }
     await sleep(pause, signal).catch(() => {
       // Aborted: the loop's condition ends it.

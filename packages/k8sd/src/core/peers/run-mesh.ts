@@ -11,7 +11,7 @@ import type { ReplicaStore } from "../mesh/replica.ts";
 import type { KnownConfig } from "../node/cluster-config.ts";
 import type { NodeKey } from "../node/key.ts";
 import type { LocalNode } from "../node/record.ts";
-import { type Reconciler, runReconciler } from "../operations/controller.ts";
+import { type Controller, runController } from "../operations/controller.ts";
 import { meshAddresses, meshMembers, meshPort } from "./mesh-members.ts";
 import { configFromRecords, fromRecords, toRevision } from "./mesh-records.ts";
 import { meshStartDelay } from "./mesh-start-delay.ts";
@@ -158,8 +158,8 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
     await closing.mesh.stop();
   }
 
-  const keep = (input: LocalNode): Reconciler => ({
-    name: "mesh",
+  const keep = (input: LocalNode): Controller => ({
+    name: "run-mesh",
     reconcile: async (signal) => {
       const changed = new AbortController();
       // Subscribed before the members are read, so that no change is missed.
@@ -202,7 +202,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
   return {
     run: async (input, signal) => {
       try {
-        await runReconciler(keep(input), log, signal);
+        await runController(keep(input), log, signal);
       } finally {
         await close();
         latest = undefined;

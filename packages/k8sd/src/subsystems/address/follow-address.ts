@@ -5,7 +5,7 @@ import type { Notices } from "../../core/node/notices.ts";
 import type { Home, LocalNode, Self } from "../../core/node/record.ts";
 import type { IdentityStore } from "../../core/node-db/identity.ts";
 import { systemActor } from "../../core/node-db/record-audit.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { homeOf, missingAddress, newAddress } from "./choose-new-address.ts";
 import type { SetAddress } from "./set-address.ts";
 
@@ -31,7 +31,7 @@ const afterStartMs = 120_000;
  * Waits for the address of a node that lost it, and moves the node when its interface has another one instead. Runs
  * beside the member runtime, because a move stops it.
  */
-export function createAddressFollower(deps: FollowAddressDeps): Reconciler {
+export function followAddress(deps: FollowAddressDeps): Controller {
   const { host, identity, log } = deps;
   const startedAt = performance.now();
   let seen: { readonly address: string; readonly times: number } | undefined;
@@ -82,7 +82,7 @@ export function createAddressFollower(deps: FollowAddressDeps): Reconciler {
   }
 
   return {
-    name: "address",
+    name: "follow-address",
     reconcile: async (signal) => {
       const self = identity.read();
       return self === undefined || (await check(self, signal)) ? settledMs : unsettledMs;

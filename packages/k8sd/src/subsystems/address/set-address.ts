@@ -10,7 +10,7 @@ import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import type { ControlPlanePeers } from "../../core/peers/control-planes.ts";
 import type { KnownMember, Roster } from "../../core/peers/roster.ts";
-import type { Recovery } from "../recovery/recovery.ts";
+import type { Recovery } from "../recovery/api.ts";
 import { isAhead } from "../recovery/survey.ts";
 import { hintedMembers } from "./given-peers.ts";
 import { planSetAddress } from "./plan.ts";

@@ -1,24 +1,22 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
-import type { LocalNode } from "../../core/node/record.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
-import { type TellDeps, tellCluster } from "./record-address.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 
-/** Versions and addresses change at a start or by an operation; this repeats a write that failed then. */
+/** Versions change at a start; this repeats a write that failed then. */
 const periodMs = 3_600_000;
 
 /** Keeps the program versions and the peer ID of this control plane in the ledger current, also after an upgrade. */
-export function createOwnRecord(
+export function updateOwnRecord(
   nodeId: string,
   deps: {
     readonly datastore: () => Promise<Datastore>;
     readonly versions: (signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
     readonly meshPeer: string;
   },
-): Reconciler {
+): Controller {
   return {
-    name: "own-record",
+    name: "update-own-record",
     reconcile: async (signal) => {
       const { meshPeer } = deps;
       const versions = await deps.versions(signal);
@@ -27,17 +25,6 @@ export function createOwnRecord(
       const differs =
         member?.state === "active" && (!isDeepStrictEqual(member.versions, versions) || member.meshPeer !== meshPeer);
       if (differs) await ledger.update(nodeId, { versions, meshPeer }, signal);
-      return periodMs;
-    },
-  };
-}
-
-/** Reports the address of a control plane that moved while the cluster was unreachable. */
-export function createOwnAddress(input: LocalNode, deps: TellDeps): Reconciler {
-  return {
-    name: "own-address",
-    reconcile: async (signal) => {
-      await tellCluster(input, deps, signal);
       return periodMs;
     },
   };

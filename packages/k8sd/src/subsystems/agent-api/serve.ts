@@ -5,7 +5,7 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Logger } from "pino";
 import { globalAddresses } from "../../core/config/choose-node-address.ts";
 import { listenTls } from "../../core/http/listeners.ts";
-import { type Reconciler, runReconciler } from "../../core/operations/controller.ts";
+import { type Controller, runController } from "../../core/operations/controller.ts";
 import { altNames, type SubjectAltNames } from "../../core/pki/name-encoding.ts";
 import { readFacts, renewalTime } from "../../core/pki/without-outdated.ts";
 import { issueServerPair } from "./authority.ts";
@@ -75,7 +75,7 @@ export async function serveAgentApi(
     throw error;
   });
 
-  const certificate: Reconciler = {
+  const certificate: Controller = {
     name: "agent-api-certificate",
     reconcile: async () => {
       const found = names();
@@ -88,7 +88,7 @@ export async function serveAgentApi(
       return namesMs;
     },
   };
-  const loops = [service.watcher, certificate].map((each) => runReconciler(each, log, closing.signal));
+  const loops = [service.watcher, certificate].map((each) => runController(each, log, closing.signal));
   log.info({ address: listener.address }, "Serving the agent API");
   return {
     address: listener.address,

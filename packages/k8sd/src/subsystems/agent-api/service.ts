@@ -8,7 +8,7 @@ import type { NodeContext } from "../../core/node/context.ts";
 import { nodeIdentityOf } from "../../core/node/pki.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { lifetimes } from "../../core/pki/lifetimes.ts";
 import type { Domain } from "../../daemon/daemon-api.ts";
 import { withLatestNames } from "../certificates/latest-names.ts";
@@ -51,7 +51,7 @@ export interface AgentCall {
 export interface AgentService {
   readonly methods: Readonly<Record<AgentMethodName, (call: AgentCall) => Promise<JsonValue>>>;
   /** Notices what happens to the cluster without a request, and keeps its workloads stopped or running. */
-  readonly watcher: Reconciler;
+  readonly watcher: Controller;
   /** For metrics. */
   facts(signal: AbortSignal): Promise<ClusterFacts>;
 }
@@ -348,7 +348,7 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
     },
   };
 
-  const watcher: Reconciler = {
+  const watcher: Controller = {
     name: "cluster-status-reconciler",
     reconcile: async (signal) => {
       try {

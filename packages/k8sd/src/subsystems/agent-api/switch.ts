@@ -2,7 +2,7 @@ import type { AgentApiStatus, AgentCredentials, AgentCredentialsRequest } from "
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { AgentServer, AgentServerDeps } from "./serve.ts";
 import type { AgentApiAuthority, AgentApiOrder, AgentApiSettings } from "./store.ts";
 
@@ -17,7 +17,7 @@ export interface AgentSwitch {
   /** Makes the certificates of all clients invalid, because another authority issues the next ones. */
   revoke(caller: Actor, signal: AbortSignal): Promise<void>;
   /** Starts the API with the daemon if it is switched on, also when its port is in use at first. */
-  readonly reconciler: Reconciler;
+  readonly controller: Controller;
   close(): Promise<void>;
 }
 
@@ -116,8 +116,8 @@ export function createAgentSwitch(deps: AgentServerDeps): AgentSwitch {
       recordAudit(audit, caller, { action: "agent-api.revoke", details: {} }, revoked);
       await revoked;
     },
-    reconciler: {
-      name: work,
+    controller: {
+      name: "serve-agent-api",
       reconcile: async (signal) => {
         await exclusive.run(work, signal, async () => {
           const settings = store.read("settings");

@@ -2,11 +2,11 @@ import { randomUUID } from "node:crypto";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { orAborted } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { type ScheduleDeps, untilDue, whoseTurn } from "./schedule.ts";
 import type { SnapshotSettings } from "./settings.ts";
 
-export interface SnapshotsReconcilerDeps {
+export interface ScheduledSnapshotsDeps {
   readonly snapshots: {
     settings(): Promise<SnapshotSettings>;
     save(
@@ -23,10 +23,10 @@ export interface SnapshotsReconcilerDeps {
 const lookMs = 15_000;
 
 /** Saves scheduled snapshots when it is this node's turn. */
-export function createSnapshotsReconciler(nodeId: string, deps: SnapshotsReconcilerDeps): Reconciler {
+export function saveScheduledSnapshots(nodeId: string, deps: ScheduledSnapshotsDeps): Controller {
   const { snapshots, log, now } = deps;
   return {
-    name: "snapshots",
+    name: "save-scheduled-snapshots",
     reconcile: async (signal) => {
       const settings = await snapshots.settings();
       const schedule = await settings.schedule(signal);

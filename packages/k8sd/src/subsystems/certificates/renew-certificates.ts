@@ -21,7 +21,7 @@ import {
 import { nodeIdentityOf } from "../../core/node/pki.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { IdentityStore } from "../../core/node-db/identity.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
 import type { CertificateRow } from "../../core/pki/certificate-table.ts";
 import { readPrivateKey } from "../../core/pki/keys.ts";
@@ -80,7 +80,7 @@ const condition = "CertificatesRenewed";
  * Renews the node's own certificates after half of their lifetime, and kube-apiserver's for a new name. Programs read the new files
  * without a restart. Where that would be too late, apply-config.ts restarts them. A worker has no CA keys, so it asks a control plane.
  */
-export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
+export function renewCertificates(deps: RenewalDeps): Controller {
   const { host, identity, log, notices, now } = deps;
   /** When a renewal changed nothing, because the clock is wrong. */
   let distrustedAt: number | undefined;
@@ -277,7 +277,7 @@ export function createCertificateRenewal(deps: RenewalDeps): Reconciler {
   }
 
   return {
-    name: "certificates",
+    name: "renew-certificates",
     reconcile: async (signal) => {
       const self = identity.read();
       if (self === undefined || deps.isBusy()) return lookMs;

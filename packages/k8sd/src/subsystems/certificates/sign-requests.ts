@@ -12,7 +12,7 @@ import { isTaken, withClusterLock } from "../../core/ledger/lock.ts";
 import type { NodeContext } from "../../core/node/context.ts";
 import { authorityOf } from "../../core/node/own-certificates.ts";
 import type { LocalNode } from "../../core/node/record.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 import { certificateRow, type PairName } from "../../core/pki/certificate-table.ts";
 import { lifetimes } from "../../core/pki/lifetimes.ts";
@@ -43,7 +43,7 @@ const signers: Readonly<Record<string, PairName>> = {
  * Signs the requests that nodes make in Kubernetes with k8sd's signers, after an approval. Each is checked with the cluster's record
  * of the node, whoever approved it. k8sd's own nodes do not need this (lifecycle/certificates/sign-for-worker.ts).
  */
-export function createRequestSigner(deps: RequestSignerDeps): Reconciler {
+export function signRequests(deps: RequestSignerDeps): Controller {
   /**
    * @returns undefined when the cluster does not have the key of the CA
    * @throws AppError with the reason of a refusal
@@ -122,20 +122,16 @@ export function createRequestSigner(deps: RequestSignerDeps): Reconciler {
   }
 
   return {
-    name: "certificate-requests",
+    name: "sign-requests",
     reconcile: async (signal) => {
       const kube = await deps.kube();
       const pending = async () => (await kube.list(certificateSigningRequests, { signal })).items.filter(isPending);
       if ((await pending()).length === 0) return periodMs;
       try {
-        await withClusterLock(
-          await deps.datastore(),
-          { name: "certificate-requests", signal, waitMs: 0 },
-          async (held) => {
-            // Another control plane may have answered some of them.
-            for (const request of await pending()) await answer(request, kube, held);
-          },
-        );
+        await withClusterLock(await deps.datastore(), { name: "sign-requests", signal, waitMs: 0 }, async (held) => {
+          // Another control plane may have answered some of them.
+          for (const request of await pending()) await answer(request, kube, held);
+        });
       } catch (error) {
         if (!isTaken(error)) throw error;
         return takenMs;

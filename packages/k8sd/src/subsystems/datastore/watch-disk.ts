@@ -1,7 +1,7 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Notice, Notices } from "../../core/node/notices.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 
 const lookMs = 20_000;
 /** etcd loses its leader and clients time out when writes take longer. Good disks need less than 10 ms. */
@@ -10,13 +10,13 @@ const slowMs = 100;
 const looks = 3;
 
 /** Reports a disk that is too slow for the datastore, which is the cause of errors elsewhere. */
-export function createDiskWatch(
+export function watchDisk(
   directory: string,
   { notices, measure = timeToWrite }: { notices: Pick<Notices, "set">; measure?: typeof timeToWrite },
-): Reconciler {
+): Controller {
   const last: number[] = [];
   return {
-    name: "disk",
+    name: "watch-disk",
     reconcile: async () => {
       last.push(await measure(directory));
       if (last.length > looks) last.shift();

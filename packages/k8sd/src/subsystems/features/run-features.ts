@@ -11,7 +11,7 @@ import type { Manifest } from "../../core/kube/resources.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
 import { isTaken, withClusterLock } from "../../core/ledger/lock.ts";
 import type { KnownConfig } from "../../core/node/cluster-config.ts";
-import { type Reconciler, runReconciler } from "../../core/operations/controller.ts";
+import { type Controller, runController } from "../../core/operations/controller.ts";
 import { allFeatures, retiredFeatures } from "./all-features.ts";
 import { applyFeature, readTypes } from "./apply-feature.ts";
 import { marked } from "./common/compare-object.ts";
@@ -50,7 +50,7 @@ const observeMs = 10_000;
  * Keeps the features as the configuration says, from one control plane at a time. Each feature has a loop of its own, so that one
  * that fails does not hold up the others.
  */
-export function createFeatures(deps: FeaturesDeps): Reconciler {
+export function runFeatures(deps: FeaturesDeps): Controller {
   const features = deps.features ?? allFeatures;
   const run = async (held: AbortSignal): Promise<void> => {
     deps.log.info("Keeping the features from this node");
@@ -61,15 +61,15 @@ export function createFeatures(deps: FeaturesDeps): Reconciler {
       watchTurn(deps, () => yielded.abort()),
     ];
     const signal = AbortSignal.any([held, yielded.signal]);
-    await Promise.all(loops.map((loop) => runReconciler(loop, deps.log, signal)));
+    await Promise.all(loops.map((loop) => runController(loop, deps.log, signal)));
   };
   return {
-    name: "features",
+    name: "run-features",
     reconcile: async (signal) => {
       if (!(await isReady(await deps.kube(), signal))) return lookMs;
       if (!(await deps.isTurn(signal))) return takeOverMs;
       // With the caller's signal, the lock would expire instead of being released when k8sd stops.
-      const lock = { name: "features", signal: new AbortController().signal, waitMs: 0 };
+      const lock = { name: "run-features", signal: new AbortController().signal, waitMs: 0 };
       try {
         await withClusterLock(await deps.datastore(), lock, (held) => run(AbortSignal.any([signal, held])));
       } catch (error) {
@@ -81,7 +81,7 @@ export function createFeatures(deps: FeaturesDeps): Reconciler {
 }
 
 /** Lets another control plane continue during an upgrade, and when the API server of this one does not return. */
-function watchTurn({ kube, isTurn }: Pick<FeaturesDeps, "kube" | "isTurn">, yieldLock: () => void): Reconciler {
+function watchTurn({ kube, isTurn }: Pick<FeaturesDeps, "kube" | "isTurn">, yieldLock: () => void): Controller {
   let readyAt = performance.now();
   return {
     name: "turn for features",
@@ -94,7 +94,7 @@ function watchTurn({ kube, isTurn }: Pick<FeaturesDeps, "kube" | "isTurn">, yiel
   };
 }
 
-function keepFeature(feature: Feature, deps: FeaturesDeps): Reconciler {
+function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
   let seen: unknown;
   let lookedAt = Number.NEGATIVE_INFINITY;
   let pauseMs = calmMs;
@@ -154,7 +154,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Reconciler {
   };
 }
 
-function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Reconciler {
+function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Controller {
   return {
     name: "retired features",
     reconcile: async (signal) => {

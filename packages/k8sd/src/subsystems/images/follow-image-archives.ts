@@ -9,7 +9,7 @@ import { ensureDirectory, syncDirectory } from "@k8sd/lib/write-file.ts";
 import type { Host } from "../../core/host/host.ts";
 import { conflictsError } from "../../core/host/preflight.ts";
 import type { Notices } from "../../core/node/notices.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
 import { spaceFor } from "./executors.ts";
 import { readImageArchive } from "./image-archive.ts";
@@ -40,7 +40,7 @@ const retryMs = 30_000;
 const condition = "ImagesImported";
 
 /** Fetches the cluster's image archives that this node does not have, for the controller that imports archives. */
-export function createImageFollower(deps: ImageFollowerDeps): Reconciler {
+export function followImageArchives(deps: ImageFollowerDeps): Controller {
   const { paths, preflight } = deps.host;
   const directory = paths.sharedImages;
   /** Archives that could not be fetched, by ID. */
@@ -100,7 +100,7 @@ export function createImageFollower(deps: ImageFollowerDeps): Reconciler {
   }
 
   return {
-    name: "image-archives",
+    name: "follow-image-archives",
     reconcile: async (signal) => {
       const files = await namesIn(directory);
       // An import copies its archives before it adds them to the list.

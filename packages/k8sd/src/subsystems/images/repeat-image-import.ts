@@ -4,7 +4,7 @@ import type { Paths } from "../../core/host/paths.ts";
 import type { NodeContext } from "../../core/node/context.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import { withPathsOf } from "../../core/node/spec.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { archivesIn, type FailedImports, importImages } from "./import-images.ts";
 
 /** Pods that need a missing image try again within five minutes. */
@@ -17,14 +17,14 @@ const failedMs = 10_000;
  * Imports new image archives, and deleted images of an archive.
  * @param failed tells others what could not be imported
  */
-export function createImageKeeper(
+export function repeatImageImport(
   node: () => Pick<LocalNode, "spec">,
   { host, log }: Pick<NodeContext, "host" | "log">,
   failed: FailedImports = new Map(),
-): Reconciler {
+): Controller {
   let last: { readonly files: string; readonly at: number } | undefined;
   return {
-    name: "images",
+    name: "repeat-image-import",
     reconcile: async (signal) => {
       const machine = withPathsOf(node(), host);
       const files = await describeFiles(machine.paths);

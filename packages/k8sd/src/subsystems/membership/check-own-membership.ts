@@ -1,6 +1,6 @@
 import type { Notices } from "../../core/node/notices.ts";
 import type { LocalNode } from "../../core/node/record.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
 import { forgottenNotice, interpretMembership } from "../../core/peers/interpret-membership.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
@@ -29,7 +29,7 @@ const condition = "Membership";
  * certificate count, and no answer changes nothing. When the cluster does not know this membership, a notice asks the
  * administrator to act.
  */
-export function createMembershipCheck(read: () => Self, deps: MembershipCheckDeps): Reconciler {
+export function checkOwnMembership(read: () => Self, deps: MembershipCheckDeps): Controller {
   let askedAt = Number.NEGATIVE_INFINITY;
 
   async function ask(signal: AbortSignal): Promise<void> {
@@ -57,7 +57,7 @@ export function createMembershipCheck(read: () => Self, deps: MembershipCheckDep
   }
 
   return {
-    name: "membership",
+    name: "check-own-membership",
     reconcile: async (signal) => {
       const leaving = deps.members().some(({ id, state }) => id === read().nodeId && state === "leaving");
       if (!leaving && performance.now() - askedAt < askMs) return lookMs;

@@ -11,7 +11,7 @@ import {
 } from "../../core/host/name-servers.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Self } from "../../core/node/record.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 
 export interface NameServersDeps {
   readonly host: Pick<Host, "paths">;
@@ -26,9 +26,9 @@ export interface NameServersDeps {
 const periodMs = 5_000;
 
 /** Keeps the resolv.conf for Pods, and CoreDNS's upstream servers, up to date with the machine's name servers. */
-export function createNameServers({ host, notices, member, config }: NameServersDeps): Reconciler {
+export function followNameServers({ host, notices, member, config }: NameServersDeps): Controller {
   return {
-    name: "name-servers",
+    name: "follow-name-servers",
     reconcile: async () => {
       const node = member()?.node;
       const known = config() ?? node?.config;

@@ -11,7 +11,7 @@ import type { Audit } from "../../core/node-db/audit.ts";
 import type { IdentityStore } from "../../core/node-db/identity.ts";
 import type { Journal } from "../../core/node-db/journal.ts";
 import { recordAudit, systemActor } from "../../core/node-db/record-audit.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { Runner } from "../../core/operations/runner.ts";
 import type { Answer, ControlPlanePeers } from "../../core/peers/control-planes.ts";
 import { interpretMembership } from "../../core/peers/interpret-membership.ts";
@@ -43,7 +43,7 @@ const membershipMs = 8_000;
  * Asks the other control planes whether the cluster continues in a later epoch than this node's, and rejoins it if so.
  * Only answers from control planes of this cluster count.
  */
-export async function followEpoch(deps: FollowEpochDeps, signal: AbortSignal): Promise<"in step" | "rejoined"> {
+export async function rejoinIfBehind(deps: FollowEpochDeps, signal: AbortSignal): Promise<"in step" | "rejoined"> {
   if (deps.journal.unfinished().some(({ kind }) => kind === "rejoin")) {
     await deps.runner.recover();
     return "rejoined";
@@ -187,11 +187,11 @@ const periodMs = 5_000;
 const calmPeriodMs = 30_000;
 
 /** Runs beside the member runtime, because a rejoin stops everything else that uses the datastore. */
-export function createEpochFollower(deps: EpochFollowerDeps): Reconciler {
+export function followEpoch(deps: EpochFollowerDeps): Controller {
   return {
-    name: "epoch",
+    name: "follow-epoch",
     reconcile: async (signal) => {
-      await followEpoch(deps, signal);
+      await rejoinIfBehind(deps, signal);
       const own = deps.member()?.node.epoch ?? 1;
       return deps.heardEpoch() === own ? calmPeriodMs : periodMs;
     },

@@ -1,7 +1,7 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { leases } from "../../core/kube/resources.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 
 export interface LeaderLeasesDeps {
@@ -21,7 +21,7 @@ const doneMs = 3_600_000;
  * their predecessors, while Services point to the old addresses of Pods. With several control planes, the holder may be alive and
  * have another time.
  */
-export function createLeaderLeases(self: string, { kube, members, bootedAt }: LeaderLeasesDeps): Reconciler {
+export function releaseLeaderLeases(self: string, { kube, members, bootedAt }: LeaderLeasesDeps): Controller {
   async function release(name: string, signal: AbortSignal): Promise<void> {
     const client = await kube();
     const ref = { namespace: "kube-system", name };
@@ -38,7 +38,7 @@ export function createLeaderLeases(self: string, { kube, members, bootedAt }: Le
   }
 
   return {
-    name: "leader-leases",
+    name: "release-leader-leases",
     reconcile: async (signal) => {
       const controlPlanes = members().filter(({ role, state }) => role === "control-plane" && state !== "removed");
       if (!controlPlanes.some(({ id }) => id === self)) return waitMs;

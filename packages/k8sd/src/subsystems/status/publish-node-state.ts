@@ -5,7 +5,7 @@ import { ownReadiness } from "../../core/kube/node-readiness.ts";
 import { type Node, nodes } from "../../core/kube/resources.ts";
 import { warnAbout } from "../../core/kube/warn.ts";
 import type { Notices } from "../../core/node/notices.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { encryptionAnnotation } from "../network/routing/wireguard.ts";
 
 /** Addresses of the node's probe in the Pods' network, separated by commas. */
@@ -35,7 +35,7 @@ export interface NodeStateDeps {
 }
 
 /** Writes on this node's Node what other nodes need to know of it, and reads whether kubelet is ready. */
-export function createNodeState(deps: NodeStateDeps): Reconciler {
+export function publishNodeState(deps: NodeStateDeps): Controller {
   const { name, tellsReadiness, notices, probe, kube } = deps;
   const shown = new Map<string, number>();
 
@@ -50,7 +50,7 @@ export function createNodeState(deps: NodeStateDeps): Reconciler {
   }
 
   return {
-    name: "node-state",
+    name: "publish-node-state",
     reconcile: async (signal) => {
       using client = await kube();
       const node = await client.get(nodes, { name }, { signal }).catch((error: unknown): Node => {

@@ -5,7 +5,7 @@ import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { nodes } from "../../core/kube/resources.ts";
 import type { Liveness } from "../../core/mesh/member-table.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 import type { Samples } from "./samples.ts";
 
@@ -30,10 +30,10 @@ const answerMs = 5_000;
 const leaseSeconds = 10;
 
 /** Measures the node once a minute, for the question what happened last night. */
-export function createSampler(deps: SamplerDeps): Reconciler {
+export function recordSamples(deps: SamplerDeps): Controller {
   const { samples, directory, datastore, kube, name } = deps;
   return {
-    name: "samples",
+    name: "record-samples",
     reconcile: async (signal) => {
       const deadline = withDeadline(signal, answerMs);
       const [commitMs, apiMs, disk] = await Promise.all([

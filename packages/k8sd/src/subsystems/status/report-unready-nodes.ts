@@ -2,7 +2,7 @@ import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { nodeReadiness } from "../../core/kube/node-readiness.ts";
 import { apiServices, events, type Node, nodes, type Pod, pods } from "../../core/kube/resources.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { conditionsAnnotation } from "./publish-node-state.ts";
 
 export interface ClusterCheckDeps {
@@ -18,11 +18,11 @@ const periodMs = 20_000;
 const described = 3;
 
 /** On control planes: tells of other nodes, Pods and API extensions that do not work. */
-export function createClusterCheck({ name: own, notices, kube }: ClusterCheckDeps): Reconciler {
+export function reportUnreadyNodes({ name: own, notices, kube }: ClusterCheckDeps): Controller {
   let before: ReadonlySet<string> = new Set();
 
   return {
-    name: "cluster-check",
+    name: "report-unready-nodes",
     reconcile: async (signal) => {
       const client = await kube();
       const [allNodes, services, waiting] = await Promise.all([

@@ -1,6 +1,6 @@
 import type { Liveness } from "../../core/mesh/member-table.ts";
 import type { Notices } from "../../core/node/notices.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 
 export interface ClockWatchDeps {
   readonly liveness: () => ReadonlyMap<string, Pick<Liveness, "state" | "skewMs">> | undefined;
@@ -13,10 +13,10 @@ const periodMs = 15_000;
 const condition = "ClockSynchronized";
 
 /** Reports this machine's clock when it differs from those of most other nodes, in two checks because a message can be late. */
-export function createClockWatch({ liveness, notices }: ClockWatchDeps): Reconciler {
+export function watchClock({ liveness, notices }: ClockWatchDeps): Controller {
   let differed = false;
   return {
-    name: "clock",
+    name: "watch-clock",
     reconcile: async () => {
       const alive = [...(liveness()?.values() ?? [])].filter(({ state }) => state === "alive");
       const skews = alive.flatMap(({ skewMs }) => skewMs ?? []).sort((a, b) => a - b);

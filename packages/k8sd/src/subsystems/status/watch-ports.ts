@@ -2,7 +2,7 @@ import type { CheckPortsResponse, NeededPort } from "@k8sd/api-types";
 import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Self } from "../../core/node/record.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { findClosedPorts, neededPorts, programs } from "../../core/peers/needed-ports.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 
@@ -25,7 +25,7 @@ const periodPerMemberMs = 100;
 const condition = "PortsOpen";
 
 /** Reports the ports that a firewall closes between this node and the others, as long as both are alive. */
-export function createPortWatch(read: () => Self, deps: PortWatchDeps): Reconciler {
+export function watchPorts(read: () => Self, deps: PortWatchDeps): Controller {
   let before: ReadonlySet<string> = new Set();
 
   async function closedForThisNode(
@@ -56,7 +56,7 @@ export function createPortWatch(read: () => Self, deps: PortWatchDeps): Reconcil
   }
 
   return {
-    name: "ports",
+    name: "watch-ports",
     reconcile: async (signal) => {
       const self = read();
       const members = deps.members();

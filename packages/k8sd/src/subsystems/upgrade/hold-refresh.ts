@@ -1,7 +1,7 @@
 import { errorText } from "@k8sd/lib/app-error.ts";
 import type { Logger } from "pino";
 import type { SnapPackage } from "../../core/host/snap-package.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 
 const hourMs = 3_600_000;
@@ -14,13 +14,13 @@ const lookMs = 60_000;
  * Keeps snapd from refreshing the snap by itself while the cluster has several nodes. Their timers are the same, so all nodes would
  * restart at the same moment.
  */
-export function createRefreshHold(
+export function holdRefresh(
   snap: Pick<SnapPackage, "hold">,
   { members, log }: { readonly members: () => readonly Pick<KnownMember, "state">[]; readonly log: Logger },
-): Reconciler {
+): Controller {
   let renewAt = 0;
   return {
-    name: "refresh-hold",
+    name: "hold-refresh",
     reconcile: async (signal) => {
       const isShared = members().filter(({ state }) => state === "active").length > 1;
       if (!isShared || performance.now() < renewAt) return lookMs;

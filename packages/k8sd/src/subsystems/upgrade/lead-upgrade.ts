@@ -6,7 +6,7 @@ import { nodes } from "../../core/kube/resources.ts";
 import { isTaken, withClusterLock } from "../../core/ledger/lock.ts";
 import { createUpgradeRecords, type NodeTurn, type UpgradeRecord } from "../../core/ledger/upgrade-records.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
-import type { Reconciler } from "../../core/operations/controller.ts";
+import type { Controller } from "../../core/operations/controller.ts";
 import { isSameRelease, releaseText } from "./checks/compare-versions.ts";
 import { movesAway } from "./moves-away.ts";
 import { findUnwell, isIdle, type NextStep, nextStep, withoutGone, withTurn } from "./next-step.ts";
@@ -27,7 +27,7 @@ const stepMs = 1_000;
 const drainMs = 30_000;
 
 /** Gives the nodes their turns in an upgrade, while no other control plane does. */
-export function createUpgradeLeader({ datastore, kube, members, notices, log }: UpgradeLeaderDeps): Reconciler {
+export function leadUpgrade({ datastore, kube, members, notices, log }: UpgradeLeaderDeps): Controller {
   /** Makes the Node schedulable again, unless it is gone. */
   async function uncordon({ name }: NodeTurn, signal: AbortSignal): Promise<void> {
     const client = await kube?.();
@@ -81,7 +81,7 @@ export function createUpgradeLeader({ datastore, kube, members, notices, log }: 
   }
 
   return {
-    name: "upgrade",
+    name: "lead-upgrade",
     reconcile: async (signal) => {
       const data = await datastore();
       const records = createUpgradeRecords(data);
@@ -100,7 +100,7 @@ export function createUpgradeLeader({ datastore, kube, members, notices, log }: 
         // Control planes change their settings under this lock, and none of them may be restarting now.
         else await withClusterLock(data, { name: "update", signal: abort, waitMs: 0 }, write);
       };
-      await withClusterLock(data, { name: "upgrade", signal, waitMs: 0 }, takeStep).catch((error: unknown) => {
+      await withClusterLock(data, { name: "lead-upgrade", signal, waitMs: 0 }, takeStep).catch((error: unknown) => {
         if (!isTaken(error)) throw error;
       });
       return stepMs;

@@ -19,14 +19,14 @@ import {
 import { changeNode } from "../../../core/node/spec.ts";
 import type { IdentityStore } from "../../../core/node-db/identity.ts";
 import type { Journal } from "../../../core/node-db/journal.ts";
-import type { Reconciler } from "../../../core/operations/controller.ts";
+import type { Controller } from "../../../core/operations/controller.ts";
 import type { Runner } from "../../../core/operations/runner.ts";
 import { openAccess } from "../../../core/secrets/datastore-access.ts";
 import { foreignCniPlugins, installCniPlugins, lacksCniPlugins } from "../../network/cni/cni-plugins.ts";
 import { type ConfigVersion, createUpdateTurn, type TurnOutcome, type UpdateTurnDeps } from "./control-plane-turn.ts";
 import { planUpdate } from "./plan.ts";
 
-export interface NodeControllerDeps
+export interface ApplyConfigDeps
   extends UpdateTurnDeps,
     Pick<NodeContext, "host" | "log" | "now" | "connections" | "seal"> {
   readonly identity: Pick<IdentityStore<LocalNode>, "read" | "commit">;
@@ -58,7 +58,7 @@ const ofControlPlane: ReadonlySet<string> = new Set([
 ]);
 
 /** Keeps the services of this node running with the settings of its configuration, also after an upgrade of k8sd. */
-export function createNodeController(deps: NodeControllerDeps): Reconciler {
+export function applyConfig(deps: ApplyConfigDeps): Controller {
   const { host, identity, log, notices } = deps;
   const { services, paths } = host;
   const turn = createUpdateTurn(deps);
@@ -164,7 +164,7 @@ export function createNodeController(deps: NodeControllerDeps): Reconciler {
   }
 
   return {
-    name: "node",
+    name: "apply-config",
     reconcile: async (signal) => {
       const self = identity.read();
       // Other operations change services themselves.

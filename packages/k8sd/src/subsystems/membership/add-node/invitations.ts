@@ -13,7 +13,7 @@ import { decodeJoinToken } from "../../../core/ledger/join-token.ts";
 import { hashOfSecret, idOfHash } from "../../../core/ledger/token-rules.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
-import type { Reconciler } from "../../../core/operations/controller.ts";
+import type { Controller } from "../../../core/operations/controller.ts";
 import { constantTimeEqual, fingerprint } from "../../../core/pki/fingerprint.ts";
 import { createThrottle, defaultThrottle } from "../tokens/throttle.ts";
 import type { TokenService } from "../tokens/token-service.ts";
@@ -31,7 +31,7 @@ export interface Invitations {
   /** Makes all of these tokens invalid and closes their port. */
   revoke(caller: Actor, signal: AbortSignal): Promise<void>;
   /** Keeps the port open only as long as a token is valid, also after a restart. */
-  readonly reconciler: Reconciler;
+  readonly controller: Controller;
   close(): Promise<void>;
 }
 
@@ -175,7 +175,7 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
       recordAudit(audit, caller, { action: "invitation.revoke", details: {} }, revoked);
       await revoked;
     },
-    reconciler: { name: work, reconcile: (signal) => exclusive.run(work, signal, () => reconcile(signal)) },
+    controller: { name: work, reconcile: (signal) => exclusive.run(work, signal, () => reconcile(signal)) },
     close: async () => {
       closing.abort();
       await exclusive.run(work, new AbortController().signal, async () => closeExcept(new Set()));

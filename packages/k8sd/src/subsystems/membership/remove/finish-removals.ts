@@ -1,6 +1,6 @@
 import { isTaken, withClusterLock } from "../../../core/ledger/lock.ts";
 import type { Connections } from "../../../core/node/connections.ts";
-import type { Reconciler } from "../../../core/operations/controller.ts";
+import type { Controller } from "../../../core/operations/controller.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
 import type { CleanUpMember } from "./clean-up-member.ts";
 
@@ -20,7 +20,7 @@ const drainMs = 60_000;
  * Finishes removals: of members that leave by themselves, whose removal was interrupted, or whose join was abandoned.
  * Any other control plane does it, one at a time per member.
  */
-export function createLeaving(self: string, deps: LeavingDeps): Reconciler {
+export function finishRemovals(self: string, deps: LeavingDeps): Controller {
   async function finish(member: KnownMember, signal: AbortSignal): Promise<void> {
     const lock = { name: `leaving/${member.id}`, signal, waitMs: 0 };
     await withClusterLock(await deps.connections.datastore(), lock, async (held) => {
@@ -33,7 +33,7 @@ export function createLeaving(self: string, deps: LeavingDeps): Reconciler {
   }
 
   return {
-    name: "leaving",
+    name: "finish-removals",
     reconcile: async (signal) => {
       const due = deps
         .members()

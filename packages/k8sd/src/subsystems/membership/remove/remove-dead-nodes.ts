@@ -10,7 +10,7 @@ import type { MemberRecord } from "../../../core/ledger/records.ts";
 import type { Connections } from "../../../core/node/connections.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
 import { recordAudit, systemActor } from "../../../core/node-db/record-audit.ts";
-import type { Reconciler } from "../../../core/operations/controller.ts";
+import type { Controller } from "../../../core/operations/controller.ts";
 import type { DeferredRun } from "../../../core/operations/deferred.ts";
 import type { PeerClient } from "../../../core/peers/client.ts";
 import { type DeadView, type DeadWatch, findLongDead, type LongDead } from "./find-dead-nodes.ts";
@@ -106,8 +106,8 @@ export function createDeadNodes(deps: DeadNodesDeps) {
     }),
 
     /** @param self ID of this node */
-    reconciler: (self: string): Reconciler => ({
-      name: "dead-nodes",
+    controller: (self: string): Controller => ({
+      name: "remove-dead-nodes",
       reconcile: async (signal) => {
         await removeOne(self, signal);
         return periodMs;

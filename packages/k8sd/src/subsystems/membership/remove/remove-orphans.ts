@@ -7,7 +7,7 @@ import type { MemberRecord } from "../../../core/ledger/records.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
-import type { Reconciler } from "../../../core/operations/controller.ts";
+import type { Controller } from "../../../core/operations/controller.ts";
 import { removeMemberOfEtcd } from "./etcd-quorum.ts";
 import {
   type ClusterView,
@@ -34,7 +34,7 @@ const periodMs = 20_000;
  * Removes etcd members and Kubernetes Nodes that no member in the ledger owns, from one control plane at a time. A node
  * that is not an active member itself removes nothing.
  */
-export function createOrphanCollector(deps: OrphansDeps): Reconciler {
+export function removeOrphans(deps: OrphansDeps): Controller {
   let sightings: Sightings = new Map();
   let logged = "";
 
@@ -122,7 +122,7 @@ export function createOrphanCollector(deps: OrphansDeps): Reconciler {
     sightings = countSightings(sightings, orphans, deps.now());
     const due = dueOrphans(sightings, deps.now());
     if (due.length === 0) return;
-    const lock = { name: "orphans", signal, waitMs: 0 };
+    const lock = { name: "remove-orphans", signal, waitMs: 0 };
     try {
       await withClusterLock(await deps.connections().datastore(), lock, (held) => removeAll(due, held));
     } catch (error) {
@@ -132,7 +132,7 @@ export function createOrphanCollector(deps: OrphansDeps): Reconciler {
   }
 
   return {
-    name: "orphans",
+    name: "remove-orphans",
     reconcile: async (signal) => {
       await collect(signal);
       return periodMs;

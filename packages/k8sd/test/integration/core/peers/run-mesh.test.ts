@@ -17,7 +17,7 @@ import { createRosterStore } from "../../../../src/core/node-db/roster-store.ts"
 import { meshRecordsVersion } from "../../../../src/core/peers/mesh-records.ts";
 import { createRoster, type KnownMember, type Roster } from "../../../../src/core/peers/roster.ts";
 import { createMemberMesh, type MemberMesh } from "../../../../src/core/peers/run-mesh.ts";
-import { createApiServers } from "../../../../src/subsystems/membership/api-server-endpoints.ts";
+import { followApiServers } from "../../../../src/subsystems/membership/follow-api-servers.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 
 const silent = pino({ level: "silent" });
@@ -194,9 +194,9 @@ test("the API server proxy of a worker gets the current endpoints, those on dead
       ]),
     );
   const input = { ...w1.input, spec: { ...w1.input.spec, paths } };
-  const reconciler = createApiServers(input, { roster: w1.roster, mesh: { liveness } });
+  const controller = followApiServers(input, { roster: w1.roster, mesh: { liveness } });
   const written = async () => {
-    await reconciler.reconcile(never());
+    await controller.reconcile(never());
     return JSON.parse(await readFile(apiserverProxyEndpoints(paths), "utf8")) as unknown;
   };
   await allAlive(n1, n2, w1);

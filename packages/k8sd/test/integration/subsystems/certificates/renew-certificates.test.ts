@@ -20,10 +20,7 @@ import { certificateRow, type PairName } from "../../../../src/core/pki/certific
 import { readFacts } from "../../../../src/core/pki/without-outdated.ts";
 import { readClusterSecrets, sealClusterSecrets } from "../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../src/core/secrets/seal.ts";
-import {
-  createCertificateRenewal,
-  type RenewalDeps,
-} from "../../../../src/subsystems/certificates/renew-certificates.ts";
+import { type RenewalDeps, renewCertificates } from "../../../../src/subsystems/certificates/renew-certificates.ts";
 import { aPreparation } from "../../../support/bootstrap-input.ts";
 import { createTestHost, type TestHost } from "../../../support/fake-host.ts";
 
@@ -55,7 +52,7 @@ describe("a control plane", () => {
   /** The controller as after a start of the daemon. */
   const reconcile = (over?: Partial<RenewalDeps>): Promise<number> => create(over).reconcile(signal);
   const create = (over: Partial<RenewalDeps> = {}) =>
-    createCertificateRenewal({
+    renewCertificates({
       host,
       identity: { read: () => ({ id: node.nodeId, clusterId: "c", node }) },
       isBusy: () => false,

@@ -14,7 +14,7 @@ import {
 } from "../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../src/core/secrets/seal.ts";
 import { approveRequests } from "../../../../src/subsystems/certificates/approve.ts";
-import { createRequestSigner, type RequestSignerDeps } from "../../../../src/subsystems/certificates/sign-requests.ts";
+import { type RequestSignerDeps, signRequests } from "../../../../src/subsystems/certificates/sign-requests.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 import { createTestHost, type TestHost } from "../../../support/fake-host.ts";
 import { startApiServer, type TestApiServer } from "../../core/kube/api-server.ts";
@@ -60,12 +60,12 @@ async function answerTo(spec: object, conditions: readonly object[], annotations
   };
   const object = { metadata: { name: "r1" }, spec: request, status: { conditions } };
   api.put(`${path}/r1`, object);
-  const reconciler = createRequestSigner({
+  const controller = signRequests({
     ...{ host, log: pino({ level: "silent" }), now: Date.now, seal: createSealFile(host.paths.sealKey) },
     ...{ members: () => members, kube: async () => kube, datastore: async () => cluster.controlPlane().datastore },
     node: () => ({ ...node, config: { ...node.config, annotations } }),
   } as unknown as RequestSignerDeps);
-  while ((await reconciler.reconcile(signal)) === 0);
+  while ((await controller.reconcile(signal)) === 0);
   return (await kube.get(certificateSigningRequests, { name: "r1" }, { signal })).status;
 }
 

@@ -5,7 +5,7 @@ import { createKubeClient, type KubeClient } from "../../../../src/core/kube/kub
 import type { KnownClusterConfig } from "../../../../src/core/node/cluster-config.ts";
 import type { Feature } from "../../../../src/subsystems/features/common/feature.ts";
 import { createFeatureRecords } from "../../../../src/subsystems/features/common/records.ts";
-import { createFeatures } from "../../../../src/subsystems/features/run-features.ts";
+import { runFeatures } from "../../../../src/subsystems/features/run-features.ts";
 import { startApiServer, type TestApiServer } from "../../core/kube/api-server.ts";
 import { createTestCluster, signal } from "../membership/tokens/support.ts";
 
@@ -63,7 +63,7 @@ describe("the features' controller", () => {
   };
   const controlPlane = (features: readonly Feature[], retired: readonly string[] = []) => {
     const { datastore } = cluster.controlPlane();
-    return createFeatures({
+    return runFeatures({
       config: { current: () => known },
       datastore: async () => datastore,
       kube: async () => kube,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { Run } from "../../../../src/core/host/run.ts";
 import { importImages } from "../../../../src/subsystems/images/import-images.ts";
-import { createImageKeeper } from "../../../../src/subsystems/images/repeat-image-import.ts";
+import { repeatImageImport } from "../../../../src/subsystems/images/repeat-image-import.ts";
 import { temporaryNode } from "../../core/components/support.ts";
 
 const signal = AbortSignal.timeout(30_000);
@@ -85,7 +85,7 @@ test("a damaged archive is named, does not hold up the others, and is tried agai
     if (argv.includes("import") && archive === "a.tar") throw new Error("unexpected EOF");
     return ctr.run(argv, options);
   };
-  const keeper = createImageKeeper(() => ({ spec }), { host: { run }, log } as never);
+  const keeper = repeatImageImport(() => ({ spec }), { host: { run }, log } as never);
   const look = async (): Promise<readonly string[]> => {
     tried.length = 0;
     await keeper.reconcile(signal).catch((error: Error) => tried.push(error.message));

@@ -2,8 +2,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createKubeClient, type KubeClient } from "../../../../src/core/kube/kube-client.ts";
 import { events } from "../../../../src/core/kube/resources.ts";
 import { createNotices } from "../../../../src/core/node/notices.ts";
-import { createNodeState } from "../../../../src/subsystems/status/publish-node-state.ts";
-import { createClusterCheck } from "../../../../src/subsystems/status/report-unready-nodes.ts";
+import { publishNodeState } from "../../../../src/subsystems/status/publish-node-state.ts";
+import { reportUnreadyNodes } from "../../../../src/subsystems/status/report-unready-nodes.ts";
 import { startApiServer, type TestApiServer } from "../../core/kube/api-server.ts";
 
 const ready = { conditions: [{ type: "Ready", status: "True" }] };
@@ -24,7 +24,7 @@ describe("cluster conditions on control planes", () => {
 
   test("report a node that evicts Pods, also this one", async () => {
     const own = createNotices();
-    const check = createClusterCheck({ name: "n1", notices: own, kube: async () => kube });
+    const check = reportUnreadyNodes({ name: "n1", notices: own, kube: async () => kube });
     const look = async (status: string) => {
       const conditions = [...ready.conditions, { type: "DiskPressure", status }];
       api.put("/api/v1/nodes/n1", { metadata: { name: "n1" }, status: { conditions } } as object);
@@ -38,7 +38,7 @@ describe("cluster conditions on control planes", () => {
   });
 
   test("report lasting faults of nodes, Pods and servers until they are solved", async () => {
-    const check = createClusterCheck({ name: "n1", notices, kube: async () => kube });
+    const check = reportUnreadyNodes({ name: "n1", notices, kube: async () => kube });
     const unready = { conditions: [{ type: "Ready", status: "False", message: "no runtime" }] };
     api.put("/api/v1/nodes/n1", { metadata: { name: "n1" }, status: unready } as object);
     api.put("/api/v1/nodes/n2", { metadata: { name: "n2" }, status: unready } as object);
@@ -88,7 +88,7 @@ describe("cluster conditions on control planes", () => {
   test("include the unmet conditions that a node writes on its Node", async () => {
     const own = createNotices();
     api.put("/api/v1/nodes/w1", { metadata: { name: "w1", annotations: { mine: "1" } }, status: ready } as object);
-    const state = createNodeState({
+    const state = publishNodeState({
       name: "w1",
       tellsReadiness: true,
       notices: own,
@@ -96,7 +96,7 @@ describe("cluster conditions on control planes", () => {
       encryption: async () => "possible",
       kube: async () => createKubeClient(api.kubeconfig),
     });
-    const check = createClusterCheck({ name: "n1", notices, kube: async () => kube });
+    const check = reportUnreadyNodes({ name: "n1", notices, kube: async () => kube });
     own.set("PodNetworkReady", { reason: "FirewallDrops", message: "Pods cannot reach it." });
     own.set("Minor", { reason: "Minor", message: "A note.", harmless: true });
     await state.reconcile(signal);
@@ -119,7 +119,7 @@ describe("cluster conditions on control planes", () => {
 test("a worker reports whether kubelet is ready", async () => {
   await using api = await startApiServer();
   const notices = createNotices();
-  const state = createNodeState({
+  const state = publishNodeState({
     ...{ name: "w1", tellsReadiness: true, notices },
     probe: () => [],
     encryption: async () => "",
@@ -138,7 +138,7 @@ test("a certificate that cannot be renewed is an Event of the Node, once an hour
   const notices = createNotices();
   const kube = async () => createKubeClient(api.kubeconfig);
   const encryption = async () => "";
-  const state = createNodeState({ name: "w1", tellsReadiness: true, notices, probe: () => [], encryption, kube });
+  const state = publishNodeState({ name: "w1", tellsReadiness: true, notices, probe: () => [], encryption, kube });
   notices.set("CertificatesRenewed", { reason: "NotRenewed", message: "cannot renew", harmless: true });
   notices.set("Other", { reason: "Other", message: "other" });
   const signal = AbortSignal.timeout(60_000);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Notice } from "../../../../src/core/node/notices.ts";
-import { createPortWatch, type PortWatchDeps } from "../../../../src/subsystems/status/watch-ports.ts";
+import { type PortWatchDeps, watchPorts } from "../../../../src/subsystems/status/watch-ports.ts";
 
 const config = { apiserver: {}, datastore: {} };
 const self = { id: "a", node: { kubernetes: true, config, spec: { name: "a", role: "control-plane" } } };
@@ -9,7 +9,7 @@ const other = { id: "b", name: "b", role: "control-plane", addresses: ["127.0.0.
 test("reports a port that stays closed, with the command that hangs and the remedy, until it is open", async () => {
   let closed = [{ node: "a", address: "10.0.0.1", port: 10_250, program: "kubelet" }];
   let notice: Notice | undefined;
-  const watch = createPortWatch(() => self as ReturnType<Parameters<typeof createPortWatch>[0]>, {
+  const watch = watchPorts(() => self as ReturnType<Parameters<typeof watchPorts>[0]>, {
     members: () => [other] as unknown as ReturnType<PortWatchDeps["members"]>,
     contact: () => "answers",
     ask: async () => ({ from: "b", closed }),

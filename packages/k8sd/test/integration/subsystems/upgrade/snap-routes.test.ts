@@ -7,7 +7,7 @@ import { describe, expect, test } from "vitest";
 import { createRun } from "../../../../src/core/host/run.ts";
 import { createSnapPackage } from "../../../../src/core/host/snap-package.ts";
 import type { MemberState } from "../../../../src/core/ledger/records.ts";
-import { createRefreshHold } from "../../../../src/subsystems/upgrade/hold-refresh.ts";
+import { holdRefresh } from "../../../../src/subsystems/upgrade/hold-refresh.ts";
 import { call, fakeDomain, serve } from "../../core/http/fixtures.ts";
 
 const headers = { "node-token": "node-token-secret" };
@@ -59,7 +59,7 @@ describe("the snap of k8sd", () => {
       expect(await snap.refresh(target, signal())).toBe("77");
     }
     const members = [{ state: "active" }, { state: "leaving" }] as { state: MemberState }[];
-    const hold = createRefreshHold(snap, { members: () => members, log: createLogger("silent") });
+    const hold = holdRefresh(snap, { members: () => members, log: createLogger("silent") });
     await hold.reconcile(signal());
     members.push({ state: "active" });
     for (const _time of [1, 2]) await hold.reconcile(signal());

@@ -2,7 +2,7 @@ import type { MembershipResponse } from "@k8sd/api-types";
 import { expect, test } from "vitest";
 import { createNotices } from "../../../../src/core/node/notices.ts";
 import { forgottenNotice, interpretMembership } from "../../../../src/core/peers/interpret-membership.ts";
-import { createMembershipCheck } from "../../../../src/subsystems/membership/check-own-membership.ts";
+import { checkOwnMembership } from "../../../../src/subsystems/membership/check-own-membership.ts";
 
 const answer = (state: MembershipResponse["state"], incarnation = 2, epoch = 3): MembershipResponse => ({
   state,
@@ -57,7 +57,7 @@ async function reconcile(record: MembershipResponse) {
   const link = { membership: async () => record, advance: async (action: string) => void done.push(action) };
   const self = { nodeId: "id", ...own, spec: { role: "worker" } } as const;
   const deps = { members: () => [], link: async () => link, notices, removed: async () => void done.push("removed") };
-  await createMembershipCheck(() => self, deps).reconcile(new AbortController().signal);
+  await checkOwnMembership(() => self, deps).reconcile(new AbortController().signal);
   return { done, reasons: notices.all().map(({ reason }) => reason) };
 }
 

@@ -5,7 +5,7 @@ import type { NetworkInterface } from "../../../../src/core/host/host.ts";
 import { createNotices } from "../../../../src/core/node/notices.ts";
 import type { Home, Self } from "../../../../src/core/node/record.ts";
 import { changeNode } from "../../../../src/core/node/spec.ts";
-import { createAddressFollower } from "../../../../src/subsystems/address/follow-address.ts";
+import { followAddress } from "../../../../src/subsystems/address/follow-address.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 
 const nic = (name: string, ...addresses: string[]): NetworkInterface => ({
@@ -26,7 +26,7 @@ function follower(...own: readonly string[]) {
   let links = ["lo", "eth0", "eth1"];
   let moves = 0;
   const notices = createNotices();
-  const { reconcile } = createAddressFollower({
+  const { reconcile } = followAddress({
     host: {
       hostname: self.node.spec.hostname,
       interfaces: () => interfaces,

@@ -1,7 +1,7 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { pino } from "pino";
 import { describe, expect, test } from "vitest";
-import { createSnapshotsReconciler } from "../../../../src/subsystems/backup/save-scheduled-snapshots.ts";
+import { saveScheduledSnapshots } from "../../../../src/subsystems/backup/save-scheduled-snapshots.ts";
 import type { SnapshotSchedule, SnapshotSettings, SnapshotTaken } from "../../../../src/subsystems/backup/settings.ts";
 
 const hour = 3_600_000;
@@ -22,7 +22,7 @@ function setUp(schedule: SnapshotSchedule | undefined) {
       state.taken = taken;
     },
   };
-  const reconciler = createSnapshotsReconciler("a", {
+  const controller = saveScheduledSnapshots("a", {
     snapshots: {
       settings: async () => settings,
       save: (order) => {
@@ -36,7 +36,7 @@ function setUp(schedule: SnapshotSchedule | undefined) {
   });
   return {
     state,
-    look: () => reconciler.reconcile(signal),
+    look: () => controller.reconcile(signal),
     saving: (next: typeof outcome) => {
       outcome = next;
     },

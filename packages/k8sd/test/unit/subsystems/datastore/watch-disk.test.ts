@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { createNotices } from "../../../../src/core/node/notices.ts";
-import { createDiskWatch } from "../../../../src/subsystems/datastore/watch-disk.ts";
+import { watchDisk } from "../../../../src/subsystems/datastore/watch-disk.ts";
 
 test("reports a disk that stays slow, with its cause, until it is fast again", async () => {
   const notices = createNotices();
   const times = [300, 5, 250, 400, 180, 8];
-  const watch = createDiskWatch("/data", { notices, measure: async () => times.shift() ?? 0 });
+  const watch = watchDisk("/data", { notices, measure: async () => times.shift() ?? 0 });
   const looks: (string | undefined)[] = [];
   while (times.length > 0) {
     await watch.reconcile(AbortSignal.timeout(1_000));

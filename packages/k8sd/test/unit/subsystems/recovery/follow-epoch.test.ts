@@ -2,7 +2,7 @@ import type { ClusterEpoch, DatastoreCopy, MembershipResponse } from "@k8sd/api-
 import { expect, test } from "vitest";
 import { createNotices } from "../../../../src/core/node/notices.ts";
 import { changeNode } from "../../../../src/core/node/spec.ts";
-import { type FollowEpochDeps, followEpoch } from "../../../../src/subsystems/recovery/follow-epoch.ts";
+import { type FollowEpochDeps, rejoinIfBehind } from "../../../../src/subsystems/recovery/follow-epoch.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 
 const recoveredAt = 1_000_000;
@@ -80,9 +80,9 @@ async function does(options: {
     log: { error: () => {}, warn: () => {} },
     now,
   } as unknown as FollowEpochDeps;
-  const outcomes = [await followEpoch(deps, new AbortController().signal)];
+  const outcomes = [await rejoinIfBehind(deps, new AbortController().signal)];
   if (started.length === 0)
-    outcomes.push(await followEpoch({ ...deps, etcdStartedAt: async () => now() }, new AbortController().signal));
+    outcomes.push(await rejoinIfBehind({ ...deps, etcdStartedAt: async () => now() }, new AbortController().signal));
   return { started, outcomes, audited, reasons: notices.all().map(({ name, reason }) => `${name} ${reason}`) };
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createLeaderLeases } from "../../../../src/subsystems/repair/release-leader-leases.ts";
+import { releaseLeaderLeases } from "../../../../src/subsystems/repair/release-leader-leases.ts";
 
 const controlPlane = (id: string, state: "active" | "removed" = "active") =>
   ({ id, role: "control-plane", state }) as const;
@@ -17,7 +17,7 @@ test.each([
     patch: async (_resource: unknown, _ref: unknown, patch: object) => patches.push(patch),
   };
   const deps = { kube: async () => client as never, members: () => members };
-  const reconciler = createLeaderLeases("self", { ...deps, bootedAt: async () => Date.parse("2026-03-01T10:00:00Z") });
-  await reconciler.reconcile(new AbortController().signal);
+  const controller = releaseLeaderLeases("self", { ...deps, bootedAt: async () => Date.parse("2026-03-01T10:00:00Z") });
+  await controller.reconcile(new AbortController().signal);
   expect(patches).toEqual(Array(count).fill({ metadata: { resourceVersion: "7" }, spec: { holderIdentity: "" } }));
 });

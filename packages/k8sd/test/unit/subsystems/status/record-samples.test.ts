@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { createSampler, type SamplerDeps } from "../../../../src/subsystems/status/record-samples.ts";
+import { recordSamples, type SamplerDeps } from "../../../../src/subsystems/status/record-samples.ts";
 import type { Measurement } from "../../../../src/subsystems/status/samples.ts";
 
 const signal = new AbortController().signal;
 
 async function measure(change: Partial<SamplerDeps>): Promise<Measurement | undefined> {
   const added: Measurement[] = [];
-  const sampler = createSampler({
+  const sampler = recordSamples({
     samples: { add: (measured) => void added.push(measured) },
     name: "n1",
     directory: "/",

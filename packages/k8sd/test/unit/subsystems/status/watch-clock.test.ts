@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createNotices } from "../../../../src/core/node/notices.ts";
-import { createClockWatch } from "../../../../src/subsystems/status/watch-clock.ts";
+import { watchClock } from "../../../../src/subsystems/status/watch-clock.ts";
 
 const peer = (skewMs: number | undefined, state: "alive" | "dead" = "alive") => ({ state, skewMs });
 
@@ -8,7 +8,7 @@ const peer = (skewMs: number | undefined, state: "alive" | "dead" = "alive") => 
 async function reported(...peers: ReturnType<typeof peer>[]): Promise<string | undefined> {
   const notices = createNotices();
   const liveness = () => new Map(peers.map((each, index) => [`n${index}`, each]));
-  const watch = createClockWatch({ liveness, notices });
+  const watch = watchClock({ liveness, notices });
   await watch.reconcile(AbortSignal.timeout(1_000));
   expect(notices.all()).toEqual([]);
   await watch.reconcile(AbortSignal.timeout(1_000));

@@ -5,7 +5,7 @@ import { startEngine, temporaryFolder } from "../../../../../../datastore/test/s
 import { always } from "../../../../../../datastore/test/support/writes.ts";
 import { createMemberCalls } from "../../../../../src/core/datastore/etcd/member-calls.ts";
 import { memberStates } from "../../../../../src/core/datastore/etcd/member-status.ts";
-import { createDatastoreUpkeep } from "../../../../../src/subsystems/datastore/datastore-upkeep.ts";
+import { defragmentDatastore } from "../../../../../src/subsystems/datastore/defragment-datastore.ts";
 import { readDefragmented } from "../../../../../src/subsystems/datastore/last-defragmentation.ts";
 import { createTestCluster, etcdProgram } from "./cluster.ts";
 
@@ -58,7 +58,7 @@ describe("the embedded engine", () => {
     ).rejects.toThrow("database space exceeded");
     expect(await only()).toMatchObject({ alarms: ["NOSPACE"] });
     const log = { info: () => {}, warn: () => {} };
-    const upkeep = createDatastoreUpkeep({
+    const upkeep = defragmentDatastore({
       connect: async () => ({ endpoints }),
       datastore: async () => store,
       log: log as never,

@@ -22,7 +22,7 @@ import { createJournal } from "../../../../../src/core/node-db/journal.ts";
 import { openNodeDb } from "../../../../../src/core/node-db/node-db.ts";
 import { createRunner } from "../../../../../src/core/operations/runner.ts";
 import { createSeal } from "../../../../../src/core/secrets/seal.ts";
-import { createNodeController } from "../../../../../src/subsystems/configuration/apply/apply-config.ts";
+import { applyConfig } from "../../../../../src/subsystems/configuration/apply/apply-config.ts";
 import { createUpdateExecutors } from "../../../../../src/subsystems/configuration/apply/executors.ts";
 import { updateOperation } from "../../../../../src/subsystems/configuration/apply/plan.ts";
 import { aBootstrapInput } from "../../../../support/bootstrap-input.ts";
@@ -93,7 +93,7 @@ async function aNode(
     if (datastore === undefined) throw new Error("a worker has none");
     return { datastore: async () => datastore } as Connections;
   };
-  const controller = createNodeController({
+  const controller = applyConfig({
     ...{ ...deps, config, journal, runner, notices, connections },
     ...{ members: () => [], version: "1" },
   });

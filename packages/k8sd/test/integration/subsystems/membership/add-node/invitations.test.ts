@@ -56,7 +56,7 @@ async function invite(stack: AsyncDisposableStack) {
       () => true,
       () => false,
     );
-  return { reconcile: () => invitations.reconciler.reconcile(signal), issued, ask, isOpen };
+  return { reconcile: () => invitations.controller.reconcile(signal), issued, ask, isOpen };
 }
 
 test("a machine can use its token again after the join token of its first attempt has expired", async () => {

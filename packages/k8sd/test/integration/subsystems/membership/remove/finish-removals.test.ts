@@ -2,7 +2,7 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import { expect, test } from "vitest";
 import type { KnownMember } from "../../../../../src/core/peers/roster.ts";
 import type { CleanUpMember } from "../../../../../src/subsystems/membership/remove/clean-up-member.ts";
-import { createLeaving } from "../../../../../src/subsystems/membership/remove/finish-removals.ts";
+import { finishRemovals } from "../../../../../src/subsystems/membership/remove/finish-removals.ts";
 import { createTestCluster, signal } from "../tokens/support.ts";
 
 const leaving = (name: string, until = 0): KnownMember => ({
@@ -39,8 +39,8 @@ test("a member that cannot leave does not block the others, and its error is rep
   const { gone, cleanUp } = recording("a");
   const members = () => [leaving("a"), leaving("b"), leaving("c"), leaving("self")];
   const connections = { datastore: async () => datastore };
-  const reconciler = createLeaving("id-of-self", { connections, members, cleanUp, now: () => 1 });
-  await expect(reconciler.reconcile(signal())).rejects.toThrow("cannot take out a");
+  const controller = finishRemovals("id-of-self", { connections, members, cleanUp, now: () => 1 });
+  await expect(controller.reconcile(signal())).rejects.toThrow("cannot take out a");
   expect(gone.toSorted()).toEqual(["b", "c"]);
 });
 
@@ -48,12 +48,12 @@ test("a removal is finished after its caller's timeout, by one of the control pl
   await using cluster = await createTestCluster();
   const { gone, cleanUp } = recording("");
   let now = 10;
-  const reconcilers = ["x", "y"].map((self) => {
+  const controllers = ["x", "y"].map((self) => {
     const { datastore } = cluster.controlPlane();
     const connections = { datastore: async () => datastore };
-    return createLeaving(self, { connections, members: () => [leaving("b", 20)], cleanUp, now: () => now });
+    return finishRemovals(self, { connections, members: () => [leaving("b", 20)], cleanUp, now: () => now });
   });
-  const round = () => Promise.all(reconcilers.map((reconciler) => reconciler.reconcile(signal())));
+  const round = () => Promise.all(controllers.map((controller) => controller.reconcile(signal())));
   await round();
   expect(gone).toEqual([]);
   now = 20;

@@ -68,7 +68,7 @@ function watching(options: { readonly theirHours: number; readonly ready?: boole
 test("a member that a majority has seen dead for long enough is removed without force and audited", async () => {
   await annotate("24h");
   const { deadNodes, removed, asked, audit } = watching({ theirHours: 25 });
-  await deadNodes.reconciler("founder").reconcile(signal());
+  await deadNodes.controller("founder").reconcile(signal());
   expect(removed).toEqual(["w1"]);
   expect(new Set(asked)).toEqual(new Set(["n2:6400", "n3:6400"]));
   expect(audit.latest(10).map(({ action, outcome }) => [action, outcome])).toEqual([
@@ -81,7 +81,7 @@ test("no member is removed and no peer asked when automatic removal is off or no
   for (const text of [undefined, "false", "48h"]) {
     await annotate(text);
     const { deadNodes, removed, asked } = watching({ theirHours: 99 });
-    await deadNodes.reconciler("founder").reconcile(signal());
+    await deadNodes.controller("founder").reconcile(signal());
     expect([removed, asked]).toEqual([[], []]);
   }
 });
@@ -90,7 +90,7 @@ test("no member is removed while a peer has seen it recently or its kubelet is r
   await annotate("24h");
   for (const options of [{ theirHours: 23 }, { theirHours: 99, ready: true }]) {
     const { deadNodes, removed } = watching(options);
-    await deadNodes.reconciler("founder").reconcile(signal());
+    await deadNodes.controller("founder").reconcile(signal());
     expect(removed).toEqual([]);
   }
 });
@@ -98,6 +98,6 @@ test("no member is removed while a peer has seen it recently or its kubelet is r
 test("a failed removal is audited with its reason", async () => {
   await annotate("24h");
   const { deadNodes, audit } = watching({ theirHours: 25, refuses: true });
-  await expect(deadNodes.reconciler("founder").reconcile(signal())).rejects.toThrow("etcd needs it");
+  await expect(deadNodes.controller("founder").reconcile(signal())).rejects.toThrow("etcd needs it");
   expect(audit.latest(1)).toMatchObject([{ action: "member.remove-dead", outcome: "etcd needs it" }]);
 });

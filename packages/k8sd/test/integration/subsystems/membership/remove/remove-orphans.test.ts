@@ -14,8 +14,8 @@ import { createLedger, type Ledger } from "../../../../../src/core/ledger/ledger
 import type { LocalNode } from "../../../../../src/core/node/record.ts";
 import { type Audit, createAudit } from "../../../../../src/core/node-db/audit.ts";
 import { openNodeDb } from "../../../../../src/core/node-db/node-db.ts";
-import type { Reconciler } from "../../../../../src/core/operations/controller.ts";
-import { createOrphanCollector } from "../../../../../src/subsystems/membership/remove/remove-orphans.ts";
+import type { Controller } from "../../../../../src/core/operations/controller.ts";
+import { removeOrphans } from "../../../../../src/subsystems/membership/remove/remove-orphans.ts";
 import { aBootstrapInput } from "../../../../support/bootstrap-input.ts";
 import { createTestCluster, etcdProgram, type TestCluster } from "../../../core/datastore/etcd/cluster.ts";
 import { startApiServer, type TestApiServer } from "../../../core/kube/api-server.ts";
@@ -68,7 +68,7 @@ beforeEach(async () => {
 });
 afterEach(() => cleanup.disposeAsync());
 
-function controlPlane(over: Partial<LocalNode> = {}): { orphans: Reconciler; audit: Audit } {
+function controlPlane(over: Partial<LocalNode> = {}): { orphans: Controller; audit: Audit } {
   const db = openNodeDb(":memory:");
   cleanup.defer(() => void db.close());
   const audit = createAudit(db, () => now);
@@ -79,10 +79,10 @@ function controlPlane(over: Partial<LocalNode> = {}): { orphans: Reconciler; aud
     [Symbol.asyncDispose]: async () => {},
   };
   const deps = { self: () => ({ ...input, ...over }), connections: () => connections, now: () => now };
-  return { orphans: createOrphanCollector({ ...deps, audit, log: pino({ level: "silent" }) }), audit };
+  return { orphans: removeOrphans({ ...deps, audit, log: pino({ level: "silent" }) }), audit };
 }
 
-async function rounds(count: number, ...all: readonly Reconciler[]): Promise<void> {
+async function rounds(count: number, ...all: readonly Controller[]): Promise<void> {
   for (let round = 0; round < count; round += 1) {
     await Promise.all(all.map((orphans) => orphans.reconcile(signal())));
     now += 20_000;

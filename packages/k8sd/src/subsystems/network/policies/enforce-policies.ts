@@ -1,0 +1,200 @@
+import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { sleep } from "@k8sd/lib/wait.ts";
+import type { NodeSpec } from "../../../core/components/component.ts";
+import type { Host } from "../../../core/host/host.ts";
+import { followObjects } from "../../../core/kube/follow-objects.ts";
+import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import { type KubeObject, namespaces, networkPolicies, pods, type Resource } from "../../../core/kube/resources.ts";
+import type { Notice, Notices } from "../../../core/node/notices.ts";
+import type { Controller } from "../../../core/operations/controller.ts";
+import { readPodAddresses } from "../cni/pod-addresses.ts";
+import { watchPodResults } from "../cni/pod-results.ts";
+import { type PolicyFacts, policyPod } from "./policy-rules.ts";
+import { createPolicyTable, type RefusedPolicy } from "./policy-table.ts";
+
+export interface NetworkPoliciesDeps {
+  readonly host: Pick<Host, "run">;
+  readonly notices: Pick<Notices, "set">;
+  /** The API server as a user that may read policies, Pods and Namespaces. */
+  readonly kube: () => Promise<KubeClient>;
+}
+
+/** Restarting a firewall removes the rules, so they are checked again. */
+const checkMs = 10_000;
+/** Many Pods change together. */
+const gatherMs = 50;
+/** Until a control plane has allowed the node to read the policies, and after its API server was away. */
+const retryMs = 1_000;
+/** A new cluster allows it within seconds. Afterwards Pods that were closed at the start of the machine are opened. */
+const patienceMs = 120_000;
+const condition = "NetworkPoliciesApplied";
+
+type Copies = { -readonly [K in keyof PolicyFacts]?: PolicyFacts[K] };
+
+/**
+ * Keeps the rules of NetworkPolicies for the Pods of this node in the kernel, where they also work while k8sd or the API server is down.
+ * Reads Pods only while there are policies.
+ */
+export function enforcePolicies(
+  spec: () => Pick<NodeSpec, "name" | "paths" | "network">,
+  deps: NetworkPoliciesDeps,
+): Controller {
+  const { host, notices } = deps;
+  const table = createPolicyTable(spec, host);
+  /** True from the start of the machine until the policies are known. */
+  let isClosed: boolean | undefined;
+  let failingSince: number | undefined;
+  /** An error that the notice tells already. */
+  let told: unknown;
+
+  async function write(facts: PolicyFacts, signal: AbortSignal): Promise<void> {
+    try {
+      const refused = await table.write(facts, signal);
+      notices.set(condition, refused.length === 0 ? undefined : refusedNotice(refused));
+    } catch (error) {
+      signal.throwIfAborted();
+      notices.set(condition, notApplied(errorText(error), remedyOf(error)));
+      told = error;
+      throw error;
+    }
+    applied();
+  }
+
+  async function clear(signal: AbortSignal): Promise<void> {
+    await table.clear(signal);
+    notices.set(condition, undefined);
+    applied();
+  }
+
+  function applied(): void {
+    isClosed = false;
+    failingSince = undefined;
+  }
+
+  /** The first time, closes Pods until there are rules. */
+  async function closeAtStart(signal: AbortSignal): Promise<void> {
+    if (isClosed !== undefined) return;
+    isClosed = await table.close(signal).catch(() => {
+      signal.throwIfAborted();
+      // The first policies tell what is wrong with the program.
+      return false;
+    });
+  }
+
+  async function keep(kube: KubeClient, signal: AbortSignal): Promise<void> {
+    const ended = new AbortController();
+    const until = AbortSignal.any([signal, ended.signal]);
+    const copies: Copies = {};
+    const following: Promise<void>[] = [];
+    let changed = Promise.withResolvers<void>();
+    /** Of this node's Pods. */
+    let addresses: ReadonlyMap<string, readonly string[]> = new Map();
+    let hasNewAddresses = true;
+    const follow = <T extends KubeObject, Kept>(
+      resource: Resource<T>,
+      reduce: (object: T) => Kept | undefined,
+      take: (objects: ReadonlyMap<string, Kept>) => void,
+    ): void => {
+      const seen = (objects: ReadonlyMap<string, Kept>): void => {
+        take(objects);
+        changed.resolve();
+      };
+      following.push(followObjects(kube, resource, reduce, seen, until).catch((error) => ended.abort(error)));
+    };
+    follow(
+      networkPolicies,
+      ({ metadata = {}, spec: rules = {} }) => ({
+        metadata: { namespace: metadata.namespace ?? "", name: metadata.name ?? "" },
+        spec: rules,
+      }),
+      (found) => {
+        copies.policies = [...found.values()];
+      },
+    );
+    try {
+      for (;;) {
+        const { policies, pods: found, namespaces: labels } = copies;
+        if (policies?.length === 0) {
+          await clear(until);
+          // Begins anew, without the Pods.
+          if (following.length > 1) return;
+        } else if (policies !== undefined && following.length === 1) {
+          await watchPodResults(spec().paths, until, () => {
+            hasNewAddresses = true;
+            changed.resolve();
+          });
+          follow(pods, policyPod, (all) => {
+            copies.pods = [...all.values()];
+          });
+          follow(
+            namespaces,
+            ({ metadata }) => ({ name: metadata?.name ?? "", labels: metadata?.labels ?? {} }),
+            (all) => {
+              copies.namespaces = new Map([...all.values()].map(({ name, labels: own }) => [name, own]));
+            },
+          );
+        } else if (policies !== undefined && found !== undefined && labels !== undefined) {
+          if (hasNewAddresses) {
+            // First, because files may change while they are read.
+            hasNewAddresses = false;
+            addresses = await readPodAddresses(spec().paths);
+          }
+          const current = found.map((pod) => ({ ...pod, addresses: addresses.get(pod.uid) ?? pod.addresses }));
+          await write({ policies, pods: current, namespaces: labels }, until);
+        }
+        await Promise.race([changed.promise, sleep(checkMs, until)]);
+        await sleep(gatherMs, until);
+        changed = Promise.withResolvers();
+      }
+    } finally {
+      ended.abort();
+      await Promise.all(following);
+    }
+  }
+
+  return {
+    name: "enforce-policies",
+    reconcile: async (signal) => {
+      await closeAtStart(signal);
+      try {
+        using kube = await deps.kube();
+        await keep(kube, signal);
+        return 0;
+      } catch (error) {
+        signal.throwIfAborted();
+        failingSince ??= performance.now();
+        const lasts = performance.now() - failingSince > patienceMs;
+        if (lasts && isClosed === true) {
+          await table.open(signal);
+          isClosed = false;
+        }
+        // The rules stay as they are meanwhile, and other conditions tell of the API server.
+        if (isKind(error, "unavailable") || isKind(error, "timeout")) return retryMs;
+        const isForbidden = isKind(error, "forbidden");
+        if (lasts && error !== told) {
+          const where = isForbidden ? "the control planes" : "this node";
+          notices.set(condition, notApplied(errorText(error), `Look at the log of k8sd on ${where}.`));
+        }
+        if (isForbidden) return retryMs;
+        throw error;
+      }
+    },
+  };
+}
+
+function notApplied(why: string, remedy: string): Notice {
+  const message = `NetworkPolicies are not applied on this node: ${why}. ${remedy}`;
+  return { reason: "NotApplied", message, harmless: true };
+}
+
+function refusedNotice(refused: readonly RefusedPolicy[]): Notice {
+  const list = refused.map(({ name, reason }) => `${name} (${reason})`).join(", ");
+  const message = `On this node, these NetworkPolicies allow nothing, because their rules cannot be applied: ${list}. Change them. All others are in effect.`;
+  return { reason: "PolicyRefused", message, harmless: true };
+}
+
+function remedyOf(error: unknown): string {
+  return isKind(error, "not-found")
+    ? "Install the package nftables."
+    : "The machine's kernel needs nf_tables; 'nft list ruleset' tells whether it works.";
+}
