@@ -48,7 +48,7 @@ function isHelpFlag(argument: string | undefined): boolean {
 }
 
 /** @param only the command that runs; creating all of them takes a third of its time */
-function createProgram(deps: CliDeps, only: string | undefined): Command {
+export function createProgram(deps: CliDeps, only: string | undefined): Command {
   const program = prepareCommand(new Command("k8s"), deps)
     .description("Canonical Kubernetes CLI")
     .usage("[command]")

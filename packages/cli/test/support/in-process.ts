@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import { runCli } from "../../src/cli.ts";
+import type { CliDeps } from "../../src/terminal/deps.ts";
 import type { CliResult } from "./run-cli.ts";
 
 /** Runs the CLI in this process, for commands that do not access the machine. */
@@ -13,10 +14,10 @@ export async function runInProcess(
   let stdout = "";
   let stderr = "";
   const code = await runCli(args, {
+    ...inProcessDeps(),
     env,
     root,
     uid: () => uid,
-    hostname: () => "node-a",
     stdin: () => Readable.from([Buffer.from(stdin)]),
     print: (text) => {
       stdout += text;
@@ -24,6 +25,20 @@ export async function runInProcess(
     printError: (text) => {
       stderr += text;
     },
+  });
+  return { code, stdout, stderr };
+}
+
+/** A process without a machine, a terminal, input and output. */
+export function inProcessDeps(): CliDeps {
+  return {
+    env: {},
+    root: "/nonexistent",
+    uid: () => 0,
+    hostname: () => "node-a",
+    stdin: () => Readable.from([]),
+    print: () => {},
+    printError: () => {},
     errorTerminal: () => undefined,
     terminal: () => undefined,
     onInterrupt: () => () => {},
@@ -31,6 +46,5 @@ export async function runInProcess(
       throw new Error(`exit ${exitCode}`);
     },
     exec: () => {},
-  });
-  return { code, stdout, stderr };
+  };
 }
