@@ -30,7 +30,7 @@ const longest = 2 ** 63 - 1024;
 /** Go's time.Duration: whole nanoseconds, up to 292 years. A number is exact enough, also above 2^53 (104 days). */
 export const nanoseconds = z
   .preprocess(
-    (value) =>
+    (value: number | bigint) =>
       typeof value === "bigint" ? (value < 2n ** 63n ? Math.min(Number(value), longest) : Number(value)) : value,
     z
       .number()

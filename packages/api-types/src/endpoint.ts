@@ -1,7 +1,5 @@
 import type { z } from "zod";
 
-export type Method = "GET" | "PUT" | "POST" | "DELETE" | "PATCH";
-
 export type AccessRule =
   /** The control socket, or a control plane's certificate. */
   | "trusted"
@@ -17,10 +15,7 @@ export type AccessRule =
   /** No check. The endpoint returns no secrets, or checks the request itself. */
   | "anyone";
 
-export interface EndpointSpec<Req extends z.ZodType = z.ZodType, Res extends z.ZodType = z.ZodType> {
-  readonly method: Method;
-  /** `{id}` matches a path segment. */
-  readonly path: `/${string}`;
+export interface EndpointRules<Req extends z.ZodType = z.ZodType, Res extends z.ZodType = z.ZodType> {
   /** Undefined when the endpoint ignores the body. */
   readonly request: Req | undefined;
   readonly response: Res;
@@ -34,18 +29,14 @@ export interface EndpointSpec<Req extends z.ZodType = z.ZodType, Res extends z.Z
 }
 
 /** Defines an endpoint. By default, it is strict and only works on a member of a cluster. */
-export function endpoint<Req extends z.ZodType, Res extends z.ZodType>(
-  method: Method,
-  path: `/${string}`,
-  rules: {
-    access: AccessRule;
-    beforeInit?: true;
-    strict?: false;
-    plain?: EndpointSpec["plain"];
-    request?: Req;
-    response: Res;
-  },
-): EndpointSpec<Req, Res> {
+export function endpoint<Req extends z.ZodType, Res extends z.ZodType>(rules: {
+  access: AccessRule;
+  beforeInit?: true;
+  strict?: false;
+  plain?: EndpointRules["plain"];
+  request?: Req;
+  response: Res;
+}): EndpointRules<Req, Res> {
   const { access, beforeInit = false, strict = true, plain, request, response } = rules;
-  return { method, path, request, response, access, beforeInit, strict, plain };
+  return { request, response, access, beforeInit, strict, plain };
 }

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import type { AccessRule, EndpointSpec } from "./endpoint.ts";
-import { endpoints } from "./endpoints.ts";
+import type { AccessRule } from "./endpoint.ts";
+import { type EndpointSpec, endpoints } from "./endpoints.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 

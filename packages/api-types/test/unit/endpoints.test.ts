@@ -15,7 +15,7 @@ const all = Object.entries(endpoints);
 
 describe("endpoint table", () => {
   test("holds the contract's 26 endpoints under /1.0 and each pair of method and path once", () => {
-    const contract = Object.values(contractEndpoints).filter(({ path }) => path.startsWith("/1.0/"));
+    const contract = all.filter(([name, { path }]) => name in contractEndpoints && path.startsWith("/1.0/"));
     expect(contract).toHaveLength(26);
     expect(new Set(all.map(([, e]) => `${e.method} ${e.path}`)).size).toBe(all.length);
   });

@@ -1,18 +1,25 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { EndpointName, RequestInputOf, ResponseOf } from "@k8sd/api-types";
+import { routes } from "@k8sd/api-types/routes.ts";
 import { formatDuration, second } from "@k8sd/lib/duration.ts";
 import { isStarting, QueryError, ServerError, UnreachableError } from "./errors.ts";
-import { openEnvelope, readText, send } from "./transport.ts";
+import { openEnvelope, readText, send, type TransportRequest } from "./transport.ts";
 
 export interface Client {
   /** Calls the daemon and returns the payload. Waits while the daemon is starting. @throws QueryError */
-  query<T>(method: "GET" | "POST" | "PUT" | "DELETE", path: string, options: QueryOptions): Promise<T>;
+  call<N extends EndpointName>(name: N, options: CallOptions<N>): Promise<ResponseOf<N>>;
   readonly socketPath: string;
 }
 
-export interface QueryOptions {
-  readonly body?: unknown;
-  readonly signal: AbortSignal;
-}
+/** An endpoint needs `body` if it reads one, and `id` if its path has one. */
+export type CallOptions<N extends EndpointName> = { readonly signal: AbortSignal } & BodyOption<N> & IdOption<N>;
+
+type BodyOption<N extends EndpointName> =
+  RequestInputOf<N> extends undefined ? { readonly body?: never } : { readonly body: RequestInputOf<N> };
+
+type IdOption<N extends EndpointName> = (typeof routes)[N]["path"] extends `${string}{id}${string}`
+  ? { readonly id: string }
+  : { readonly id?: never };
 
 /** Nanoseconds; for calls of commands without `--timeout`. */
 export const defaultDeadline = 30e9;
@@ -26,22 +33,32 @@ const retryEveryMs = 100;
 export function createClient(socketPath: string, patienceMs = unreachableForMs): Client {
   return {
     socketPath,
-    async query<T>(method: "GET" | "POST" | "PUT" | "DELETE", path: string, options: QueryOptions): Promise<T> {
+    async call<N extends EndpointName>(name: N, options: CallOptions<N>): Promise<ResponseOf<N>> {
+      const request = requestTo(name, options);
       try {
         return await whileStarting(options.signal, patienceMs, async () => {
-          const answer = await send(socketPath, { method, path: `/1.0${path}`, ...options });
+          const answer = await send(socketPath, request);
           // The CLI trusts the daemon, so it does not validate the payload.
-          return openEnvelope(await readText(answer, options.signal), answer.statusCode ?? 0) as T;
+          return openEnvelope(await readText(answer, options.signal), answer.statusCode ?? 0) as ResponseOf<N>;
         });
       } catch (error) {
-        throw queryError(method, path, error);
+        throw queryError(request, error);
       }
     },
   };
 }
 
-/** Wraps the daemon's error in the text that clients expect. */
-export function queryError(method: string, path: string, error: unknown): QueryError {
+export function requestTo<N extends EndpointName>(
+  name: N,
+  { id = "", body, signal }: CallOptions<N>,
+): TransportRequest {
+  const { method, path } = routes[name];
+  return { method, path: path.replace("{id}", encodeURIComponent(id)), body, signal };
+}
+
+/** Wraps the daemon's error in the text that clients expect, whose path lacks the API's version. */
+export function queryError({ method, path: sent }: TransportRequest, error: unknown): QueryError {
+  const path = sent.replace(/^\/1\.0/, "");
   const reason = error instanceof Error ? error.message : String(error);
   return new QueryError(`failed after potential retry: failed to ${method} ${path}: ${reason}`, {
     cause: error,

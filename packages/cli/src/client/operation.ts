@@ -1,17 +1,8 @@
-import type { OperationEvent } from "@k8sd/api-types";
-import { type Client, deadline, pause, queryError } from "./client.ts";
+import type { EndpointName, OperationEvent, ResponseOf } from "@k8sd/api-types";
+import { type CallOptions, type Client, deadline, pause, queryError, requestTo } from "./client.ts";
 import { isStarting, LostConnectionError, UnreachableError } from "./errors.ts";
 import { readEvents } from "./event-stream.ts";
 import { openEnvelope, pieces, readText, send } from "./transport.ts";
-
-export interface OperationRequest {
-  /** Default: POST. */
-  readonly method?: "GET" | "POST" | "PUT";
-  readonly path: string;
-  readonly body: unknown;
-  /** Ends the wait. The operation continues. */
-  readonly signal: AbortSignal;
-}
 
 export interface OperationObserver {
   step(event: OperationEvent): void;
@@ -33,20 +24,21 @@ const cancelWithin = 10e9;
 
 /**
  * Starts an operation and waits for its result. All requests have the same ID, so that a client that reconnects gets the
- * running operation instead of a new one.
+ * running operation instead of a new one. The signal ends only the wait.
  */
-export function startOperation<T>(
+export function startOperation<N extends EndpointName>(
   client: Client,
-  request: OperationRequest,
+  name: N,
+  options: CallOptions<N>,
   observer: OperationObserver,
-): RunningOperation<T> {
-  const { method = "POST" } = request;
+): RunningOperation<ResponseOf<N>> {
+  const request = requestTo(name, options);
   const requestId = crypto.randomUUID();
   let operationId: string | undefined;
   let cancelWanted = false;
 
   async function requestCancel(id: string): Promise<void> {
-    await client.query("DELETE", `/k8sd/operations/${encodeURIComponent(id)}`, { signal: deadline(cancelWithin) });
+    await client.call("cancelOperation", { id, signal: deadline(cancelWithin) });
   }
 
   /** Cancels by the request's ID, because an operation has no ID before its first step. */
@@ -75,11 +67,8 @@ export function startOperation<T>(
 
   async function ask(answered: () => void): Promise<unknown> {
     const answer = await send(client.socketPath, {
-      method,
-      path: `/1.0${request.path}`,
-      body: request.body,
+      ...request,
       headers: { accept: "text/event-stream", "x-request-id": requestId },
-      signal: request.signal,
     });
     const status = answer.statusCode ?? 0;
     if (!answer.headers["content-type"]?.startsWith("text/event-stream")) {
@@ -93,7 +82,7 @@ export function startOperation<T>(
     throw new LostConnectionError("k8sd ended the stream without a result");
   }
 
-  async function follow(): Promise<T> {
+  async function follow(): Promise<ResponseOf<N>> {
     let lost = false;
     const answered = () => {
       if (lost) observer.reconnected();
@@ -102,7 +91,7 @@ export function startOperation<T>(
     try {
       for (;;) {
         try {
-          return (await ask(answered)) as T;
+          return (await ask(answered)) as ResponseOf<N>;
         } catch (error) {
           const gone = error instanceof LostConnectionError || error instanceof UnreachableError;
           if (!gone && !isStarting(error)) throw error;
@@ -114,7 +103,7 @@ export function startOperation<T>(
         await pause(reconnectEveryMs, request.signal);
       }
     } catch (error) {
-      throw queryError(method, request.path, error);
+      throw queryError(request, error);
     }
   }
 

@@ -1,9 +1,9 @@
 import type { IncomingMessage } from "node:http";
+import type { Method } from "@k8sd/api-types";
 import { LostConnectionError, ServerError, UnreachableError } from "./errors.ts";
 
 export interface TransportRequest {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
-  /** Includes the API's version: `/1.0/k8sd/node`. */
+  readonly method: Method;
   readonly path: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;

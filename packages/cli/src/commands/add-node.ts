@@ -7,7 +7,6 @@ import type { CliDeps } from "../terminal/deps.ts";
 import { countFlag, subcommand, timeoutFlag, usageError } from "../terminal/usage.ts";
 
 const formats = ["pretty", "short", "token", "token-check", "json", "yaml"] as const;
-const path = "/k8sd/cluster/invitations";
 
 interface Options extends CommonOptions {
   readonly token?: string;
@@ -40,13 +39,13 @@ export function addNodeCommand(deps: CliDeps): Command {
   return command.action(async ({ token = "", tokenTtl, format, port, revoke = false, ...options }: Options) => {
     const { client, signal } = await openSession(command, deps, options);
     if (revoke) {
-      await client.query("DELETE", path, { signal }).catch(failing("Could not revoke the tokens."));
+      await client.call("revokeInvitations", { signal }).catch(failing("Could not revoke the tokens."));
       deps.print("All tokens of 'k8s add-node' on this node are invalid, and their port is closed.\n");
       return;
     }
     const body: InvitationRequest = { token, ttl: tokenTtl === -1 ? 0 : tokenTtl * second, port };
     const invitation = await client
-      .query<InvitationResponse>("POST", path, { body, signal })
+      .call("createInvitation", { body, signal })
       .catch(failing("Could not create a token."));
     deps.print(await textOf(invitation, format));
   });

@@ -1,11 +1,9 @@
-import type { AgentApiStatus, AgentCredentials, AgentCredentialsRequest, SetAgentApiRequest } from "@k8sd/api-types";
+import type { AgentCredentialsRequest, SetAgentApiRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openDaemonSession, requireRoot } from "../session/daemon-session.ts";
 import { failed, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
-
-const path = "/k8sd/agent-api";
 
 export function agentApiCommand(deps: CliDeps): Command {
   const command = subcommand("agent-api", "Manage this node's cluster over the network as one object", deps);
@@ -25,7 +23,7 @@ function statusCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openDaemonSession(command, deps, options);
     const status = await client
-      .query<AgentApiStatus>("GET", path, { signal })
+      .call("agentApiStatus", { signal })
       .catch(failing("Could not read the state of the agent API."));
     const { agentApiOutput } = await import("../format/agent-api.ts");
     await print(agentApiOutput(status));
@@ -53,7 +51,7 @@ function enableCommand(deps: CliDeps): Command {
       ...(nodeAddress === undefined ? {} : { "node-address": nodeAddress }),
       ...(config === undefined ? {} : { config }),
     };
-    await client.query("PUT", path, { body, signal }).catch(failing("Could not switch on the agent API."));
+    await client.call("setAgentApi", { body, signal }).catch(failing("Could not switch on the agent API."));
     deps.print(
       `The agent API listens on ${listen}. 'k8s agent-api credentials NAME' creates a client's certificate.\n`,
     );
@@ -79,7 +77,7 @@ function disableCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal } = await openDaemonSession(command, deps, options);
     await client
-      .query("PUT", path, { body: { address: "" }, signal })
+      .call("setAgentApi", { body: { address: "" }, signal })
       .catch(failing("Could not switch off the agent API."));
     deps.print("The agent API is off.\n");
   });
@@ -101,7 +99,7 @@ function credentialsCommand(deps: CliDeps): Command {
     const role = readOnly ? "viewer" : "admin";
     const body: AgentCredentialsRequest = { name, role, "expiration-seconds": Math.floor(expiresIn / 1e9) };
     const { certificate, key, ca } = await client
-      .query<AgentCredentials>("POST", `${path}/credentials`, { body, signal })
+      .call("createAgentCredentials", { body, signal })
       .catch(failing(`Could not create a certificate for ${JSON.stringify(name)}.`));
     // In one file, which curl and grpcurl take for all three.
     deps.print(`${certificate}${key}${ca}`);
@@ -113,9 +111,7 @@ function revokeCommand(deps: CliDeps): Command {
   timeoutFlag(command, "1m30s");
   return command.action(async (options: CommonOptions) => {
     const { client, signal } = await openDaemonSession(command, deps, options);
-    await client
-      .query("DELETE", `${path}/credentials`, { signal })
-      .catch(failing("Could not revoke the certificates."));
+    await client.call("revokeAgentCredentials", { signal }).catch(failing("Could not revoke the certificates."));
     deps.print("All certificates are invalid. 'k8s agent-api credentials NAME' creates a new one.\n");
   });
 }

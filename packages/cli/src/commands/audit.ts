@@ -1,4 +1,3 @@
-import type { AuditResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openDaemonSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -17,7 +16,7 @@ export function auditCommand(deps: CliDeps): Command {
   return command.action(async ({ limit, ...options }: Options) => {
     const { client, signal, print } = await openDaemonSession(command, deps, options);
     const { entries } = await client
-      .query<AuditResponse>("GET", "/k8sd/audit", { body: { limit }, signal })
+      .call("audit", { body: { limit }, signal })
       .catch(failing("Could not read the audit log."));
     const { auditOutput } = await import("../format/audit.ts");
     await print(auditOutput(entries));

@@ -112,7 +112,7 @@ export async function bootstrap(client: Client, request: BootstrapRequest, deps:
   // Starts here, so that answering questions does not use up the timeout.
   const signal = operationDeadline(request.timeout);
   try {
-    return await followOperation<NodeStatus>(client, { path: "/k8sd/cluster", body: request, signal }, deps);
+    return await followOperation(client, "bootstrap", { body: request, signal }, deps);
   } catch (error) {
     const [, invalid] = /failed to prepare bootstrap config: (.*)$/s.exec(messageOf(error)) ?? [];
     if (invalid !== undefined) throw new CliError(`Bootstrap config verification failed: ${invalid}`, { cause: error });

@@ -1,4 +1,3 @@
-import type { CertificatesStatusResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, connect, requireLocalNode } from "../session/daemon-session.ts";
 import { CliError, messageOf } from "../terminal/cli-error.ts";
@@ -14,12 +13,10 @@ export function certsStatusCommand(deps: CliDeps): Command {
     const { deadline } = await import("../client/client.ts");
     const signal = deadline(timeout);
     await requireLocalNode(client, signal);
-    const status = await client
-      .query<CertificatesStatusResponse>("GET", "/k8sd/certs-status", { signal })
-      .catch((error: unknown) => {
-        const text = `Error: Failed to retrieve certificate status.\n\nError: ${messageOf(error)}\n`;
-        throw new CliError(text, { cause: error });
-      });
+    const status = await client.call("certificatesStatus", { signal }).catch((error: unknown) => {
+      const text = `Error: Failed to retrieve certificate status.\n\nError: ${messageOf(error)}\n`;
+      throw new CliError(text, { cause: error });
+    });
     const { certificatesText } = await import("../format/certificates.ts");
     const certificates = [...status.certificates, ...((all && status["datastore-certificates"]) || [])];
     deps.print(certificatesText({ ...status, certificates }, Date.now()));

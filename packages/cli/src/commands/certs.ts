@@ -1,4 +1,4 @@
-import type { AuthorityRotation, CertificateRequestResponse, RotateAuthoritiesRequest } from "@k8sd/api-types";
+import type { AuthorityRotation, RotateAuthoritiesRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import type { SigningRequest } from "../format/signing-requests.ts";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
@@ -6,7 +6,6 @@ import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { durationFlag, outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
-const path = "/k8sd/certificates/rotation";
 const pollIntervalMs = 1_000;
 
 export function certsCommand(deps: CliDeps): Command {
@@ -25,7 +24,7 @@ function rotationCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
     const state = await client
-      .query<AuthorityRotation>("GET", path, { signal })
+      .call("authorityRotation", { signal })
       .catch(failing("Could not read the state of the CAs."));
     const { rotationOutput } = await import("../format/rotation.ts");
     await print(rotationOutput(state));
@@ -41,7 +40,7 @@ function csrCommand(deps: CliDeps): Command {
   return command.action(async (certificate: string, options: CommonOptions) => {
     const { client, signal } = await openSession(command, deps, options);
     const { request } = await client
-      .query<CertificateRequestResponse>("POST", "/k8sd/certificates/request", { body: { certificate }, signal })
+      .call("certificateRequest", { body: { certificate }, signal })
       .catch(failing("Failed to create the certificate request."));
     deps.print(request);
   });
@@ -90,13 +89,11 @@ function rotateCommand(deps: CliDeps): Command {
     const { setTimeout: sleep } = await import("node:timers/promises");
     const action = (pause && "pause") ?? (finish && "finish") ?? (revert && "revert") ?? "begin";
     const body: RotateAuthoritiesRequest = { action, force };
-    let state = await client
-      .query<AuthorityRotation>("POST", path, { signal, body })
-      .catch(failing("Failed to replace the CAs."));
+    let state = await client.call("rotateAuthorities", { signal, body }).catch(failing("Failed to replace the CAs."));
     while (isChanging(state) && !signal.aborted) {
       await sleep(pollIntervalMs, undefined, { signal }).catch(() => undefined);
       // The API servers and the datastore restart meanwhile. The change continues without this command.
-      state = await client.query<AuthorityRotation>("GET", path, { signal }).catch(() => state);
+      state = await client.call("authorityRotation", { signal }).catch(() => state);
     }
     const { rotationOutput } = await import("../format/rotation.ts");
     await print(rotationOutput(state));

@@ -1,4 +1,3 @@
-import type { KubeconfigResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -18,7 +17,7 @@ export function configCommand(deps: CliDeps): Command {
   return command.action(async ({ server = "", ...options }: Options) => {
     const { client, signal } = await openSession(command, deps, options);
     const { kubeconfig } = await client
-      .query<KubeconfigResponse>("GET", "/k8sd/kubeconfig", { body: { server }, signal })
+      .call("kubeconfig", { body: { server }, signal })
       .catch(failing(`Failed to generate an admin kubeconfig for ${JSON.stringify(server)}.`));
     deps.print(`${kubeconfig}\n`);
   });

@@ -17,13 +17,11 @@ export function rotateKeyCommand(deps: CliDeps): Command {
     const { client, signal, print } = await openSession(command, deps, options);
     const { setTimeout: sleep } = await import("node:timers/promises");
     let state = await client
-      .query<SealKeyState>("POST", "/k8sd/datastore/seal-key", { signal })
+      .call("rotateSealKey", { signal })
       .catch(failing("Failed to replace the key that encrypts the cluster's secrets."));
     for (let failures = 0; isRotating(state) && !signal.aborted && failures < maxFailures; ) {
       await sleep(pollIntervalMs, undefined, { signal }).catch(() => undefined);
-      const report = await client
-        .query<DatastoreReport>("GET", "/k8sd/datastore", { signal })
-        .catch((): Partial<DatastoreReport> => ({}));
+      const report = await client.call("datastoreStatus", { signal }).catch((): Partial<DatastoreReport> => ({}));
       state = report["seal-key"] ?? state;
       failures = report["seal-key"] === undefined ? failures + 1 : 0;
     }

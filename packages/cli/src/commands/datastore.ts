@@ -1,4 +1,4 @@
-import type { DatastoreReport, MigrateRequest, MigrateResponse } from "@k8sd/api-types";
+import type { MigrateRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
 import { CliError, failed, failing } from "../terminal/cli-error.ts";
@@ -21,7 +21,7 @@ function statusCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
     const report = await client
-      .query<DatastoreReport>("GET", "/k8sd/datastore", { signal })
+      .call("datastoreStatus", { signal })
       .catch(failing("Could not read the state of the datastore."));
     const { datastoreOutput } = await import("../format/datastore.ts");
     await print(datastoreOutput(report));
@@ -50,9 +50,7 @@ function migrateCommand(deps: CliDeps): Command {
     const given = await readDatastore(to, file, deps);
     const { follow, print } = await openSession(command, deps, options, { operation: true });
     const order = { ...given, to } as Omit<MigrateRequest, "timeout">;
-    const result = await follow<MigrateRequest, MigrateResponse>("/k8sd/datastore/migration", order).catch(
-      failing("Failed to migrate the datastore."),
-    );
+    const result = await follow("migrateDatastore", order).catch(failing("Failed to migrate the datastore."));
     const { migratedOutput } = await import("../format/datastore.ts");
     await print(migratedOutput(result));
   });

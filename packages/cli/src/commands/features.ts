@@ -71,7 +71,7 @@ function featureCommand(deps: CliDeps, name: "enable" | "disable", { description
     const session = await openSession(command, deps, options, { operation: true });
     const names = chosen.join(", ");
     if (!dryRun) deps.printError(`${doing(names)} This may take a few seconds, please wait.\n`);
-    await changeConfig(session, deps, {
+    await changeConfig(session, {
       config: Object.assign({}, ...choices.map(change)),
       dryRun,
       failure: failure(names),

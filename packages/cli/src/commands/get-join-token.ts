@@ -1,4 +1,3 @@
-import type { JoinTokenResponse } from "@k8sd/api-types";
 import { formatDuration, second } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
 import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
@@ -12,7 +11,7 @@ interface Options extends CommonOptions {
   readonly worker?: boolean;
   readonly expiresIn: number;
   readonly uses: number;
-  readonly cidr?: readonly string[];
+  readonly cidr?: string[];
 }
 
 export function getJoinTokenCommand(deps: CliDeps): Command {
@@ -41,7 +40,7 @@ export function getJoinTokenCommand(deps: CliDeps): Command {
     // Earlier daemons reject the other keys.
     const body = { name, worker, ttl, ...(uses === 1 ? {} : { uses }), ...(cidrs.length === 0 ? {} : { cidrs }) };
     const { token } = await client
-      .query<JoinTokenResponse>("POST", "/k8sd/cluster/tokens", { body, signal })
+      .call("createJoinToken", { body, signal })
       .catch(failing(`Could not generate a join token for ${JSON.stringify(name)}.`));
     deps.print(`${token}\n`);
   });

@@ -1,4 +1,3 @@
-import type { GetClusterConfigResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
@@ -15,7 +14,7 @@ export function getCommand(deps: CliDeps): Command {
   return command.action(async (key: string | undefined, options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
     const { status } = await client
-      .query<GetClusterConfigResponse>("GET", "/k8sd/cluster/config", { signal })
+      .call("clusterConfig", { signal })
       .catch(failing("Failed to get the current cluster configuration."));
     const { configOutput } = await import("../format/cluster-config.ts");
     const output = configOutput(status, key ?? "");

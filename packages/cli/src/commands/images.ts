@@ -1,11 +1,9 @@
-import type { ImportImagesRequest, ImportImagesResponse, ListImagesResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
-const path = "/k8sd/images";
 const pollEveryMs = 1_000;
 const pending: readonly string[] = ["waiting", "copying", "importing"];
 
@@ -28,7 +26,7 @@ function importCommand(deps: CliDeps): Command {
   return command.action(async (file: string, options: CommonOptions) => {
     const { client, signal, follow, print } = await openSession(command, deps, options, { operation: true });
     const { resolve } = await import("node:path");
-    const imported = await follow<ImportImagesRequest, ImportImagesResponse>(path, { path: resolve(file) }).catch(
+    const imported = await follow("importImages", { path: resolve(file) }).catch(
       failing("Failed to import images. Nothing was changed."),
     );
     const ids = new Set(imported.archives.map(({ id }) => id));
@@ -38,7 +36,7 @@ function importCommand(deps: CliDeps): Command {
     ]);
     for (let shown = ""; ; ) {
       const { archives } = await client
-        .query<ListImagesResponse>("GET", path, { signal })
+        .call("listImages", { signal })
         .catch(failing("The nodes continue. See 'k8s images list'."));
       const own = archives.filter(({ id }) => ids.has(id));
       const text = nodesText(own);
@@ -63,9 +61,7 @@ function listCommand(deps: CliDeps): Command {
   timeoutFlag(command, "1m30s");
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
-    const found = await client
-      .query<ListImagesResponse>("GET", path, { signal })
-      .catch(failing("Could not list the images."));
+    const found = await client.call("listImages", { signal }).catch(failing("Could not list the images."));
     const { imagesOutput } = await import("../format/images.ts");
     await print(imagesOutput(found));
   });
@@ -79,16 +75,14 @@ function removeCommand(deps: CliDeps): Command {
   timeoutFlag(command, "1m30s");
   return command.action(async (name: string, options: CommonOptions) => {
     const { client, signal } = await openSession(command, deps, options);
-    const { archives } = await client
-      .query<ListImagesResponse>("GET", path, { signal })
-      .catch(failing("Could not list the images."));
+    const { archives } = await client.call("listImages", { signal }).catch(failing("Could not list the images."));
     const found = archives.filter((archive) => archive.name === name || archive.id.startsWith(name));
     const [archive] = found;
     if (archive === undefined || found.length > 1) {
       const why = archive === undefined ? "No archive has" : "Several archives have";
       throw new CliError(`Error: ${why} the name or ID ${JSON.stringify(name)}. See 'k8s images list'.\n`);
     }
-    await client.query("DELETE", `${path}/${archive.id}`, { signal }).catch(failing("Could not delete the archive."));
+    await client.call("removeImages", { id: archive.id, signal }).catch(failing("Could not delete the archive."));
     deps.print(`${archive.name} removed.\n`);
   });
 }

@@ -1,4 +1,3 @@
-import type { JoinRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { joinOutput } from "../format/join-result.ts";
 import { type CommonOptions, openDaemonSession, refuseMember } from "../session/daemon-session.ts";
@@ -29,7 +28,7 @@ export function joinClusterCommand(deps: CliDeps): Command {
     const name = options.name || deps.hostname();
     deps.printError("Joining the cluster. This may take a few seconds, please wait.\n");
     const order = { name, address: options.address ?? "", token, config };
-    await follow<JoinRequest, unknown>("/k8sd/cluster/join", order).catch(fail);
+    await follow("join", order).catch(fail);
     await print(joinOutput(name));
   });
 }
@@ -63,6 +62,7 @@ async function readFile(file: string, token: string, deps: CliDeps) {
   }
 }
 
+/** Only the text shows the cause: all failures have status 500, and an invalid token has the same error kind. */
 export function fail(error: unknown): never {
   const [, invalid] = /: cannot read the configuration: (.*)$/s.exec(messageOf(error)) ?? [];
   if (invalid !== undefined)

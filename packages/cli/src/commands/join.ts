@@ -1,4 +1,3 @@
-import type { JoinRequest } from "@k8sd/api-types";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { type Command, Option } from "commander";
 import { type CommonOptions, type DaemonSession, openDaemonSession, refuseMember } from "../session/daemon-session.ts";
@@ -71,8 +70,6 @@ export async function joinWithToken(order: Order, { follow, signal }: DaemonSess
   const { exchangeToken } = await import("../microk8s/exchange-token.ts");
   const role = worker ? "worker" : "control-plane";
   const token = await exchangeToken({ ...connection, name, role }, signal);
-  await follow<JoinRequest, unknown>("/k8sd/cluster/join", { name, address, token, config: await config(token) }).catch(
-    fail,
-  );
+  await follow("join", { name, address, token, config: await config(token) }).catch(fail);
   deps.print("Successfully joined the cluster.\n");
 }

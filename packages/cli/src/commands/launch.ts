@@ -51,7 +51,7 @@ export function launchCommand(deps: CliDeps): Command {
     if (launch.token !== "") {
       const body: InvitationRequest = { token: launch.token, ttl: always, port };
       await client
-        .query("POST", "/k8sd/cluster/invitations", { body, signal })
+        .call("createInvitation", { body, signal })
         .catch(failing("Could not create the token for other machines."));
     }
     if (launch.join === undefined) deps.print("The cluster has started.\n");

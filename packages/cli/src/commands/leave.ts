@@ -1,4 +1,3 @@
-import type { LeaveRequest, LeaveResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { leftOutput } from "../format/removal.ts";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
@@ -21,9 +20,7 @@ export function leaveCommand(deps: CliDeps): Command {
     const { node, follow, print } = await openSession(command, deps, options, { operation: true });
     const name = node.status.name ?? deps.hostname();
     deps.printError("Leaving the cluster. This may take a few seconds, please wait.\n");
-    const { left } = await follow<LeaveRequest, LeaveResponse>("/k8sd/cluster/leave", { force }).catch(
-      failing("Failed to leave the cluster."),
-    );
+    const { left } = await follow("leave", { force }).catch(failing("Failed to leave the cluster."));
     await print(leftOutput(name, left));
   });
 }

@@ -1,4 +1,3 @@
-import type { MeshStatus } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -12,7 +11,7 @@ export function meshCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
     const status = await client
-      .query<MeshStatus>("GET", "/k8sd/mesh", { signal })
+      .call("meshStatus", { signal })
       .catch(failing("Could not ask for the state of the mesh."));
     const { meshOutput } = await import("../format/mesh.ts");
     await print(meshOutput(status));

@@ -1,4 +1,3 @@
-import type { ListOperationsResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openDaemonSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -14,7 +13,7 @@ export function operationsCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openDaemonSession(command, deps, options);
     const { operations } = await client
-      .query<ListOperationsResponse>("GET", "/k8sd/operations", { signal })
+      .call("listOperations", { signal })
       .catch(failing("Could not list the operations."));
     const { operationsOutput } = await import("../format/operations.ts");
     await print(operationsOutput(operations));
@@ -28,8 +27,7 @@ function followCommand(deps: CliDeps): Command {
   return command.action(async (id: string, options: CommonOptions) => {
     const { client, signal } = await openDaemonSession(command, deps, options);
     const { watchOperation } = await import("../session/follow-operation.ts");
-    const request = { method: "GET", path: pathOf(id), body: undefined, signal } as const;
-    await watchOperation(client, request, deps).catch(failing(`Operation ${id} did not succeed.`));
+    await watchOperation(client, { id, signal }, deps).catch(failing(`Operation ${id} did not succeed.`));
     deps.print(`Operation ${id} is done.\n`);
   });
 }
@@ -40,9 +38,7 @@ function cancelCommand(deps: CliDeps): Command {
   timeoutFlag(command, "1m30s");
   return command.action(async (id: string, options: CommonOptions) => {
     const { client, signal } = await openDaemonSession(command, deps, options);
-    await client.query("DELETE", pathOf(id), { signal }).catch(failing(`Could not cancel operation ${id}.`));
+    await client.call("cancelOperation", { id, signal }).catch(failing(`Could not cancel operation ${id}.`));
     deps.print(`Cancelled operation ${id}. 'k8s operations follow ${id}' shows how its steps are undone.\n`);
   });
 }
-
-const pathOf = (id: string): string => `/k8sd/operations/${encodeURIComponent(id)}`;

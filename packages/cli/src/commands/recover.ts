@@ -1,4 +1,3 @@
-import type { RecoverRequest, RecoverResponse, RecoveryPlan } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -19,13 +18,13 @@ export function recoverCommand(deps: CliDeps): Command {
   return command.action(async ({ yes = false, force = false, ...options }: Options) => {
     const { client, signal, follow, print } = await openSession(command, deps, options, { operation: true });
     const fail = failing("Failed to recover the cluster.");
-    const plan = await client.query<RecoveryPlan>("GET", "/k8sd/cluster/recovery", { signal }).catch(fail);
+    const plan = await client.call("recoveryPlan", { signal }).catch(fail);
     const { recoveryPlanText, recoveryOutput } = await import("../format/recovery.ts");
     // Without a way to force the recovery, only the refusal is shown.
     if (plan.refusal?.forceable !== false) deps.printError(recoveryPlanText(plan));
     const { approve } = await import("../terminal/confirm-plan.ts");
     await approve(plan, { yes, force }, deps);
-    const result = await follow<RecoverRequest, RecoverResponse>("/k8sd/cluster/recovery", { force }).catch(fail);
+    const result = await follow("recover", { force }).catch(fail);
     await print(recoveryOutput(result));
   });
 }

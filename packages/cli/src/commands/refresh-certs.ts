@@ -1,4 +1,3 @@
-import type { RefreshCertificatesRunResponse } from "@k8sd/api-types";
 import { type Command, Option } from "commander";
 import { type CommonOptions, connect, requireLocalNode, requireRoot } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
@@ -6,9 +5,9 @@ import type { CliDeps } from "../terminal/deps.ts";
 import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
 interface Options extends CommonOptions {
-  readonly certificates: readonly string[];
-  readonly extraSans: readonly string[];
-  readonly removeSans: readonly string[];
+  readonly certificates: string[];
+  readonly extraSans: string[];
+  readonly removeSans: string[];
   readonly expiresIn: string;
   readonly externalCertificates: string;
 }
@@ -53,17 +52,19 @@ export function refreshCertsCommand(deps: CliDeps): Command {
     if (externalCertificates !== "") {
       const body = await readCertificates(externalCertificates, deps);
       await client
-        .query("POST", "/k8sd/refresh-certs/update", { body, signal })
+        .call("refreshCertificatesUpdate", { body, signal })
         .catch(failing("Failed to update the external certificates."));
       deps.print("External certificates have been successfully updated.\n");
       return;
     }
     const body = {
-      ...{ certificates, "extra-sans": extraSans, "expiration-seconds": seconds },
+      certificates,
+      "extra-sans": extraSans,
+      "expiration-seconds": seconds,
       ...(removeSans.length === 0 ? {} : { "removed-sans": removeSans }),
     };
     const answer = await client
-      .query<RefreshCertificatesRunResponse>("POST", "/k8sd/refresh-certs/run", { body, signal })
+      .call("refreshCertificatesRun", { body, signal })
       .catch(failing("Failed to refresh the certificates."));
     const { goTime } = await import("../format/certificates.ts");
     const end = goTime(answer["expiration-seconds"]);

@@ -1,4 +1,3 @@
-import type { RemoveNodeRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { removedOutput } from "../format/removal.ts";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
@@ -22,9 +21,7 @@ export function removeNodeCommand(deps: CliDeps): Command {
     const { follow, print } = await openSession(command, deps, options, { operation: true });
     const quoted = JSON.stringify(name);
     deps.printError(`Removing ${quoted} from the Kubernetes cluster. This may take a few seconds, please wait.\n`);
-    await follow<RemoveNodeRequest, unknown>("/k8sd/cluster/remove", { name, force }).catch(
-      failing(`Failed to remove node ${quoted} from the cluster.`),
-    );
+    await follow("removeNode", { name, force }).catch(failing(`Failed to remove node ${quoted} from the cluster.`));
     await print(removedOutput(name));
   });
 }

@@ -12,7 +12,7 @@ export function revokeTokenCommand(deps: CliDeps): Command {
     if (id === "") throw new CliError("Error: The ID of a token is required; 'k8s tokens' lists them.\n");
     const { client, signal } = await openSession(command, deps, options);
     await client
-      .query("DELETE", `/k8sd/cluster/tokens/${encodeURIComponent(id)}`, { signal })
+      .call("revokeJoinToken", { id, signal })
       .catch(failing(`Could not revoke the join token ${JSON.stringify(id)}.`));
     deps.print(`Revoked join token ${id}.\n`);
   });

@@ -1,4 +1,3 @@
-import type { SetAddressRequest, SetAddressResponse } from "@k8sd/api-types";
 import { type Command, Option } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -32,9 +31,7 @@ export function setAddressCommand(deps: CliDeps): Command {
     }
     const { follow, print } = await openSession(command, deps, options, { operation: true });
     const body = { address: address ?? "", peers: { ...peer } };
-    const result = await follow<SetAddressRequest, SetAddressResponse>("/k8sd/node/address", body).catch(
-      failing("Failed to change the address."),
-    );
+    const result = await follow("setAddress", body).catch(failing("Failed to change the address."));
     const { addressOutput } = await import("../format/address.ts");
     await print(addressOutput(result));
     const told = Object.entries(peer).map(([name, at]) => `${name} at ${at}`);

@@ -16,7 +16,7 @@ export function setCommand(deps: CliDeps): Command {
       const session = await openDaemonSession(command, deps, common, { operation: true });
       const config = await parseOptions(options);
       const { setOutput } = await import("../format/cluster-config.ts");
-      await changeConfig(session, deps, {
+      await changeConfig(session, {
         config,
         dryRun,
         failure: "Failed to apply requested cluster configuration changes.",

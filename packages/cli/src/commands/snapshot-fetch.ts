@@ -34,7 +34,7 @@ export function fetchSnapshot(
   follow: DaemonSession["follow"],
   order: Omit<FetchSnapshotRequest, "timeout">,
 ): Promise<Snapshot> {
-  return follow<FetchSnapshotRequest, Snapshot>("/k8sd/snapshots/fetch", order).catch(
+  return follow("fetchSnapshot", order).catch(
     failing("Failed to download the snapshot. The next attempt continues the download."),
   );
 }

@@ -1,4 +1,4 @@
-import type { RestorePlan, RestorePlanRequest, RestoreRequest, RestoreResponse } from "@k8sd/api-types";
+import type { RestorePlanRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type StoreFlags, storeFlags, storeOf } from "../input/store-flags.ts";
 import { type CommonOptions, findLocalNode, openDaemonSession, requireRoot } from "../session/daemon-session.ts";
@@ -46,14 +46,12 @@ export function restoreCommand(deps: CliDeps): Command {
     const from = { name: file, directory: "", ...(at === undefined ? {} : { at }) };
     const path = stored ? (await fetchSnapshot(follow, from)).path : resolve(file);
     const body = { ...request, path, name: member ? "" : options.name || deps.hostname() };
-    const plan = await client.query<RestorePlan>("POST", "/k8sd/snapshots/restore/plan", { body, signal }).catch(fail);
+    const plan = await client.call("planRestore", { body, signal }).catch(fail);
     const { restorePlanText, restoredOutput } = await import("../format/restore.ts");
     deps.printError(restorePlanText(plan));
     const { approve } = await import("../terminal/confirm-plan.ts");
     await approve(plan, { yes, force }, deps);
-    const result = await follow<RestoreRequest, RestoreResponse>("/k8sd/snapshots/restore", { ...body, force }).catch(
-      fail,
-    );
+    const result = await follow("restoreSnapshot", { ...body, force }).catch(fail);
     await print(restoredOutput(result, plan));
   });
 }

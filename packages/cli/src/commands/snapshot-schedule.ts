@@ -1,4 +1,4 @@
-import type { SnapshotScheduleRequest, SnapshotScheduleStatus } from "@k8sd/api-types";
+import type { SnapshotScheduleRequest } from "@k8sd/api-types";
 import { parseDuration } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
 import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
@@ -27,14 +27,13 @@ export function scheduleCommand(deps: CliDeps): Command {
     requireRoot(deps);
     const change = await changeOf(options);
     const { client, signal, print } = await openSession(command, deps, options);
-    const path = "/k8sd/snapshots/schedule";
     if (change !== undefined) {
       await client
-        .query("PUT", path, { body: change, signal })
+        .call("setSnapshotSchedule", { body: change, signal })
         .catch(failing("Could not change the schedule of snapshots."));
     }
     const status = await client
-      .query<SnapshotScheduleStatus>("GET", path, { signal })
+      .call("snapshotSchedule", { signal })
       .catch(failing("Could not read the schedule of snapshots."));
     const { scheduleOutput } = await import("../format/snapshot-schedule.ts");
     await print(scheduleOutput(status));

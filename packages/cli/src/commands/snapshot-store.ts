@@ -1,4 +1,4 @@
-import type { SetSnapshotStoreRequest, SnapshotStoreStatus } from "@k8sd/api-types";
+import type { SetSnapshotStoreRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type StoreFlags, storeFlags, storeOf } from "../input/store-flags.ts";
 import { type CommonOptions, openSession, requireRoot } from "../session/daemon-session.ts";
@@ -21,14 +21,13 @@ export function storeCommand(deps: CliDeps): Command {
     requireRoot(deps);
     const change = await changeOf(options, deps);
     const { client, signal, print } = await openSession(command, deps, options);
-    const path = "/k8sd/snapshots/store";
     if (change !== undefined) {
       await client
-        .query("PUT", path, { body: change, signal })
+        .call("setSnapshotStore", { body: change, signal })
         .catch(failing("Could not change the store of snapshots."));
     }
     const { store } = await client
-      .query<SnapshotStoreStatus>("GET", path, { signal })
+      .call("snapshotStore", { signal })
       .catch(failing("Could not read the store of snapshots."));
     const value = () => (store === undefined ? {} : { store });
     const plain =

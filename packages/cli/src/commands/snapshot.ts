@@ -1,10 +1,4 @@
-import type {
-  ListSnapshotsRequest,
-  ListSnapshotsResponse,
-  SaveSnapshotRequest,
-  Snapshot,
-  SnapshotKeyResponse,
-} from "@k8sd/api-types";
+import type { ListSnapshotsRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type StoreFlags, storeFlags, storeOf } from "../input/store-flags.ts";
 import { type CommonOptions, openDaemonSession, openSession, requireRoot } from "../session/daemon-session.ts";
@@ -49,7 +43,7 @@ function keyCommand(deps: CliDeps): Command {
     });
     try {
       const body = { replace };
-      const { key, id } = await client.query<SnapshotKeyResponse>("POST", "/k8sd/snapshots/key", { body, signal });
+      const { key, id } = await client.call("createSnapshotKey", { body, signal });
       const head = `# Decrypts the snapshots with the key ID ${id}. Keep this file outside of the cluster; it cannot be replaced.\n`;
       await file.writeFile(`${head}${key}\n`);
       await file.sync();
@@ -82,9 +76,7 @@ function saveCommand(deps: CliDeps): Command {
   return command.action(async ({ directory, store = false, keep = 0, ...options }: SaveOptions) => {
     const { follow, print } = await openSession(command, deps, options, { operation: true });
     const order = { directory: await absolute(directory), store, keep };
-    const saved = await follow<SaveSnapshotRequest, Snapshot>("/k8sd/snapshots", order).catch(
-      failing("Failed to save a snapshot."),
-    );
+    const saved = await follow("saveSnapshot", order).catch(failing("Failed to save a snapshot."));
     const { savedOutput } = await import("../format/snapshots.ts");
     await print(savedOutput(saved));
   });
@@ -110,9 +102,7 @@ function listCommand(deps: CliDeps): Command {
     // A machine without a cluster lists the snapshots that it can restore.
     const { client, signal, print } = await openDaemonSession(command, deps, options);
     const body: ListSnapshotsRequest = { ...place, ...(at === undefined ? {} : { at }) };
-    const found = await client
-      .query<ListSnapshotsResponse>("GET", "/k8sd/snapshots", { body, signal })
-      .catch(failing("Could not list the snapshots."));
+    const found = await client.call("listSnapshots", { body, signal }).catch(failing("Could not list the snapshots."));
     const { snapshotsOutput } = await import("../format/snapshots.ts");
     await print(snapshotsOutput(found));
   });

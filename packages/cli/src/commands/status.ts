@@ -1,4 +1,4 @@
-import type { ClusterStatus, GetClusterStatusResponse } from "@k8sd/api-types";
+import type { ClusterStatus } from "@k8sd/api-types";
 import type { Command } from "commander";
 import type { Client } from "../client/client.ts";
 import {
@@ -80,7 +80,7 @@ async function clusterStatus(client: Client, signal: AbortSignal): Promise<Clust
 }
 
 async function readStatus(client: Client, signal: AbortSignal): Promise<ClusterStatus> {
-  return (await client.query<GetClusterStatusResponse>("GET", "/k8sd/status", { signal })).status;
+  return (await client.call("nodeView", { signal })).status;
 }
 
 /** Polls until the cluster is ready, also after errors of the daemon. An invalid request fails at once. */

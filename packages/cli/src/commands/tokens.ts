@@ -1,4 +1,3 @@
-import type { ListJoinTokensResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { failing } from "../terminal/cli-error.ts";
@@ -12,7 +11,7 @@ export function tokensCommand(deps: CliDeps): Command {
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
     const { tokens } = await client
-      .query<ListJoinTokensResponse>("GET", "/k8sd/cluster/tokens", { signal })
+      .call("listJoinTokens", { signal })
       .catch(failing("Could not list the join tokens."));
     const { joinTokensOutput } = await import("../format/join-tokens.ts");
     await print(joinTokensOutput(tokens));

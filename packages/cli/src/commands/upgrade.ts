@@ -1,11 +1,11 @@
-import type { ApplyUpgradeRequest, ChangeUpgradeRequest, UpgradePlan, UpgradeStatus } from "@k8sd/api-types";
+import type { UpgradeStatus } from "@k8sd/api-types";
 import type { Command } from "commander";
+import type { Client } from "../client/client.ts";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
-const path = "/k8sd/upgrade";
 const pollEveryMs = 1_000;
 
 export function upgradeCommand(deps: CliDeps): Command {
@@ -27,9 +27,7 @@ function planCommand(deps: CliDeps): Command {
   timeoutFlag(command, "1m30s");
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
-    const plan = await client
-      .query<UpgradePlan>("GET", `${path}/plan`, { signal })
-      .catch(failing("Could not plan the upgrade."));
+    const plan = await client.call("planUpgrade", { signal }).catch(failing("Could not plan the upgrade."));
     const { planOutput, problemsText } = await import("../format/upgrade.ts");
     await print(planOutput(plan));
     if (plan.problems.length > 0) throw new CliError(problemsText(plan));
@@ -51,9 +49,7 @@ function applyCommand(deps: CliDeps): Command {
     // Loaded now, because the upgrade of this node deletes the files of this command.
     const { statusOutput, turnsText } = await import("../format/upgrade.ts");
     const { pause } = await import("../client/client.ts");
-    let status = await follow<ApplyUpgradeRequest, UpgradeStatus>(path, { snapshot }).catch(
-      failing("Failed to begin the upgrade."),
-    );
+    let status = await follow("applyUpgrade", { snapshot }).catch(failing("Failed to begin the upgrade."));
     for (let shown = ""; ; ) {
       const text = turnsText(status);
       if (text !== shown) deps.printError(`${text}\n`);
@@ -63,7 +59,7 @@ function applyCommand(deps: CliDeps): Command {
         throw new CliError("The upgrade continues. See 'k8s upgrade status'.\n");
       });
       // k8sd restarts when it is this node's turn.
-      status = await client.query<UpgradeStatus>("GET", path, { signal }).catch(() => status);
+      status = await client.call("upgradeStatus", { signal }).catch(() => status);
     }
     await print(statusOutput(status));
     if (status.phase !== "done")
@@ -73,38 +69,40 @@ function applyCommand(deps: CliDeps): Command {
 
 function statusCommand(deps: CliDeps): Command {
   const command = subcommand("status", "Show how far the upgrade is", deps);
-  return withStatus(command, deps, { method: "GET", failure: "Could not read the state of the upgrade." });
+  return withStatus(command, deps, "Could not read the state of the upgrade.", (client, signal) =>
+    client.call("upgradeStatus", { signal }),
+  );
 }
 
 function pauseCommand(deps: CliDeps): Command {
   const command = subcommand("pause", "Stop the upgrade after the node that is changing now", deps);
-  return withStatus(command, deps, { ...changes(true), failure: "Could not pause the upgrade." });
+  return withStatus(command, deps, "Could not pause the upgrade.", (client, signal) =>
+    client.call("changeUpgrade", { body: { paused: true }, signal }),
+  );
 }
 
 function resumeCommand(deps: CliDeps): Command {
   const command = subcommand("resume", "Continue a paused upgrade", deps);
-  return withStatus(command, deps, { ...changes(false), failure: "Could not resume the upgrade." });
+  return withStatus(command, deps, "Could not resume the upgrade.", (client, signal) =>
+    client.call("changeUpgrade", { body: { paused: false }, signal }),
+  );
 }
-
-const changes = (paused: boolean) => ({ method: "PUT", body: { paused } satisfies ChangeUpgradeRequest }) as const;
 
 function abortCommand(deps: CliDeps): Command {
   const command = subcommand("abort", "End the upgrade after the node that is changing now", deps);
-  return withStatus(command, deps, { method: "DELETE", failure: "Could not end the upgrade." });
+  return withStatus(command, deps, "Could not end the upgrade.", (client, signal) =>
+    client.call("abortUpgrade", { signal }),
+  );
 }
 
-interface StatusRequest {
-  readonly method: "GET" | "PUT" | "DELETE";
-  readonly body?: ChangeUpgradeRequest;
-  readonly failure: string;
-}
+type StatusCall = (client: Client, signal: AbortSignal) => Promise<UpgradeStatus>;
 
-function withStatus(command: Command, deps: CliDeps, { method, failure, ...request }: StatusRequest): Command {
+function withStatus(command: Command, deps: CliDeps, failure: string, call: StatusCall): Command {
   outputFlag(command);
   timeoutFlag(command, "1m30s");
   return command.action(async (options: CommonOptions) => {
     const { client, signal, print } = await openSession(command, deps, options);
-    const status = await client.query<UpgradeStatus>(method, path, { signal, ...request }).catch(failing(failure));
+    const status = await call(client, signal).catch(failing(failure));
     const { statusOutput } = await import("../format/upgrade.ts");
     await print(statusOutput(status));
   });

@@ -21,7 +21,7 @@ function authTokenCommand(deps: CliDeps): Command {
     const { deadline, defaultDeadline } = await import("../client/client.ts");
     const body: SetCapiAuthTokenRequest = { token };
     await client
-      .query("POST", "/x/capi/set-auth-token", { body, signal: deadline(defaultDeadline) })
+      .call("setCapiAuthToken", { body, signal: deadline(defaultDeadline) })
       .catch(failing("Failed to set the auth token for CAPI."));
   });
 }

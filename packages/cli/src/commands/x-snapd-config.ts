@@ -1,4 +1,4 @@
-import type { GetClusterConfigResponse, UserFacingClusterConfig } from "@k8sd/api-types";
+import type { UserFacingClusterConfig } from "@k8sd/api-types";
 import { second } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
 import { connect, findLocalNode } from "../session/daemon-session.ts";
@@ -50,13 +50,13 @@ function reconcileCommand(deps: CliDeps): Command {
     if (node === undefined) return warn("the node is not part of a cluster, do not do anything");
     if (node.status["cluster-role"] === "worker") return warn("this node is a worker, do not do anything");
     if (orb === "k8sd") {
-      const { status } = await client.query<GetClusterConfigResponse>("GET", "/k8sd/cluster/config", { signal });
+      const { status } = await client.call("clusterConfig", { signal });
       const values = sections.map((name) => `${name}=${JSON.stringify(status[name] ?? {})}`);
       await snapctl(["set", ...values]).catch(failing("failed to update snapd state"));
     } else {
       const config = JSON.parse(await snapctl(["get", "-d", ...sections])) as UserFacingClusterConfig;
       await client
-        .query("PUT", "/k8sd/cluster/config", { body: { config, timeout }, signal })
+        .call("updateClusterConfig", { body: { config, timeout }, signal })
         .catch(failing("failed to update k8sd state"));
     }
     await writeOrb(snapctl, "snapd").catch(failing("failed to set snapd configuration"));

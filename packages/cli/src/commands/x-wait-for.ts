@@ -1,4 +1,4 @@
-import type { ClusterStatus, GetClusterStatusResponse } from "@k8sd/api-types";
+import type { ClusterStatus } from "@k8sd/api-types";
 import type { Command } from "commander";
 import { connect } from "../session/daemon-session.ts";
 import { CliError, messageOf } from "../terminal/cli-error.ts";
@@ -26,7 +26,7 @@ function partCommand(name: string, title: string, obstacle: Obstacle, deps: CliD
     const { deadline, pause } = await import("../client/client.ts");
     const signal = deadline(timeout);
     for (;;) {
-      const reason = await client.query<GetClusterStatusResponse>("GET", "/k8sd/status", { signal }).then(
+      const reason = await client.call("nodeView", { signal }).then(
         ({ status }) => obstacle(status),
         (error: unknown) => messageOf(error),
       );

@@ -1,20 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type {
-  AuditResponse,
-  CertificatesStatusResponse,
-  DatastoreReport,
-  GetClusterStatusResponse,
-  GetOperationResponse,
-  ListOperationsResponse,
-  LocalNodeStatus,
-  MeshLinks,
-  MeshStatus,
-  NodeHistory,
-  NodeVersions,
-  OperationStatus,
-  SnapshotScheduleStatus,
-  UpgradeStatus,
-} from "@k8sd/api-types";
+import type { OperationStatus } from "@k8sd/api-types";
 import { type Client, deadline } from "../client/client.ts";
 import { QueryError, UnreachableError } from "../client/errors.ts";
 import { messageOf } from "../terminal/cli-error.ts";
@@ -45,11 +30,8 @@ export interface GathererDeps {
 }
 
 /** @param client without patience for a k8sd that does not run */
-export function createGatherer(client: Pick<Client, "query">, { hostname, now }: GathererDeps): Gatherer {
-  const read = <T>(path: string, body?: unknown) => {
-    const signal = deadline(answerNs);
-    return client.query<T>("GET", path, { signal, ...(body === undefined ? {} : { body }) });
-  };
+export function createGatherer(client: Pick<Client, "call">, { hostname, now }: GathererDeps): Gatherer {
+  const inTime = () => ({ signal: deadline(answerNs) });
 
   function question<T>(everyMs: number, ask: () => Promise<T>): Question<T> {
     let fact: Fact<T> = {};
@@ -75,32 +57,32 @@ export function createGatherer(client: Pick<Client, "query">, { hostname, now }:
   }
 
   async function operations(): Promise<readonly ObservedOperation[]> {
-    const listed = await read<ListOperationsResponse>("/k8sd/operations");
+    const listed = await client.call("listOperations", inTime());
     return Promise.all(listed.operations.map(withStep));
   }
 
   async function withStep(operation: OperationStatus): Promise<ObservedOperation> {
     if (operation.state !== "running" && operation.state !== "undoing") return operation;
-    const { events } = await read<GetOperationResponse>(`/k8sd/operations/${encodeURIComponent(operation.id)}`);
+    const { events } = await client.call("getOperation", { ...inTime(), id: operation.id });
     const step = events.at(-1);
     return step === undefined ? operation : { ...operation, step };
   }
 
-  const node = question(60_000, () => read<LocalNodeStatus>("/k8sd/node"));
-  const status = question(2_000, async () => (await read<GetClusterStatusResponse>("/k8sd/status")).status);
+  const node = question(60_000, () => client.call("localNode", inTime()));
+  const status = question(2_000, async () => (await client.call("nodeView", inTime())).status);
   // k8sd connects to unreachable nodes for this answer.
-  const mesh = question(5_000, () => read<MeshStatus>("/k8sd/mesh"));
-  const links = question(10_000, () => read<MeshLinks>("/k8sd/mesh/links"));
-  const datastore = question(5_000, () => read<DatastoreReport>("/k8sd/datastore"));
-  const snapshots = question(15_000, () => read<SnapshotScheduleStatus>("/k8sd/snapshots/schedule"));
-  const certificates = question(30_000, () => read<CertificatesStatusResponse>("/k8sd/certs-status"));
+  const mesh = question(5_000, () => client.call("meshStatus", inTime()));
+  const links = question(10_000, () => client.call("meshLinks", inTime()));
+  const datastore = question(5_000, () => client.call("datastoreStatus", inTime()));
+  const snapshots = question(15_000, () => client.call("snapshotSchedule", inTime()));
+  const certificates = question(30_000, () => client.call("certificatesStatus", inTime()));
   const running = question(2_000, operations);
-  const versions = question(60_000, () => read<NodeVersions>("/k8sd/versions"));
-  const upgrade = question(5_000, () => read<UpgradeStatus>("/k8sd/upgrade"));
+  const versions = question(60_000, () => client.call("nodeVersions", inTime()));
+  const upgrade = question(5_000, () => client.call("upgradeStatus", inTime()));
   const audit = question(5_000, async () => {
-    return (await read<AuditResponse>("/k8sd/audit", { limit: auditEntries })).entries;
+    return (await client.call("audit", { ...inTime(), body: { limit: auditEntries } })).entries;
   });
-  const history = question(30_000, () => read<NodeHistory>("/k8sd/node/history"));
+  const history = question(30_000, () => client.call("nodeHistory", inTime()));
   const all = [
     ...[node, status, mesh, links, datastore, snapshots, certificates],
     ...[running, versions, upgrade, audit, history],

@@ -1,7 +1,7 @@
-import type { LocalNodeStatus } from "@k8sd/api-types";
+import type { EndpointName, LocalNodeStatus, RequestInputOf, ResponseOf } from "@k8sd/api-types";
 import { formatDuration, second } from "@k8sd/lib/duration.ts";
 import type { Command } from "commander";
-import type { Client } from "../client/client.ts";
+import type { CallOptions, Client } from "../client/client.ts";
 import { type Output, parseOutputFormat, render } from "../format/output.ts";
 import { CliError, failed } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
@@ -20,7 +20,7 @@ export interface DaemonSession {
   readonly timeout: number;
   readonly signal: AbortSignal;
   /** Runs an operation of the daemon and shows its steps on stderr. @param body the request without its timeout */
-  follow<Q extends Timed, A>(path: string, body: Omit<Q, "timeout">): Promise<A>;
+  follow<N extends TimedEndpoint>(name: N, body: Omit<RequestInputOf<N>, "timeout">): Promise<ResponseOf<N>>;
   print(output: Output): Promise<void>;
 }
 
@@ -29,9 +29,8 @@ export interface Session extends DaemonSession {
   readonly node: LocalNodeStatus;
 }
 
-interface Timed {
-  readonly timeout: number;
-}
+/** The endpoints whose request has a timeout. */
+type TimedEndpoint = { [N in EndpointName]: "timeout" extends keyof RequestInputOf<N> ? N : never }[EndpointName];
 
 export interface SessionOptions {
   /** True when the daemon applies the timeout itself. */
@@ -68,9 +67,11 @@ export async function openDaemonSession(
     client,
     timeout,
     signal,
-    follow: async <Q extends Timed, A>(path: string, body: Omit<Q, "timeout">) => {
+    follow: async (name, body) => {
       const { followOperation } = await import("./follow-operation.ts");
-      return followOperation<A>(client, { path, body: { ...body, timeout }, signal }, deps);
+      // The compiler cannot see that `timeout` completes the request.
+      const call = { body: { ...body, timeout }, signal } as unknown as CallOptions<typeof name>;
+      return followOperation(client, name, call, deps);
     },
     print: async (output) => {
       deps.print(await render(output, format));
@@ -114,7 +115,7 @@ export async function refuseUnreachable(error: unknown): Promise<void> {
 export async function findLocalNode(client: Client, signal: AbortSignal): Promise<LocalNodeStatus | undefined> {
   const { QueryError, isStarting } = await import("../client/errors.ts");
   try {
-    return await client.query<LocalNodeStatus>("GET", "/k8sd/node", { signal });
+    return await client.call("localNode", { signal });
   } catch (error) {
     if (!(error instanceof QueryError)) throw error;
     await refuseUnreachable(error);

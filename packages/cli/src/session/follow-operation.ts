@@ -1,12 +1,18 @@
-import type { Client } from "../client/client.ts";
-import { type OperationObserver, type OperationRequest, startOperation } from "../client/operation.ts";
+import type { EndpointName, ResponseOf } from "@k8sd/api-types";
+import type { CallOptions, Client } from "../client/client.ts";
+import { type OperationObserver, startOperation } from "../client/operation.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 
 /** Runs an operation and shows its steps on stderr. The first Ctrl-C cancels it; the second ends only the command. */
-export async function followOperation<T>(client: Client, request: OperationRequest, deps: CliDeps): Promise<T> {
+export async function followOperation<N extends EndpointName>(
+  client: Client,
+  name: N,
+  options: CallOptions<N>,
+  deps: CliDeps,
+): Promise<ResponseOf<N>> {
   const progress = createProgress({ write: deps.printError, terminal: deps.errorTerminal(), now: Date.now });
-  const operation = startOperation<T>(client, request, observer(progress));
+  const operation = startOperation(client, name, options, observer(progress));
   let interrupted = false;
   const restore = deps.onInterrupt(() => {
     if (interrupted) {
@@ -26,9 +32,13 @@ export async function followOperation<T>(client: Client, request: OperationReque
 }
 
 /** Shows the steps of an operation that somebody else has started. Ctrl-C ends only the command. */
-export async function watchOperation(client: Client, request: OperationRequest, deps: CliDeps): Promise<void> {
+export async function watchOperation(
+  client: Client,
+  options: CallOptions<"getOperation">,
+  deps: CliDeps,
+): Promise<void> {
   const progress = createProgress({ write: deps.printError, terminal: deps.errorTerminal(), now: Date.now });
-  await startOperation(client, request, observer(progress)).result.finally(progress.close);
+  await startOperation(client, "getOperation", options, observer(progress)).result.finally(progress.close);
 }
 
 function observer(progress: Progress): OperationObserver {

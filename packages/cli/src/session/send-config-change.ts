@@ -1,8 +1,7 @@
-import type { UpdateClusterConfigRequest, UpdateClusterConfigResponse, UserFacingClusterConfig } from "@k8sd/api-types";
+import type { UserFacingClusterConfig } from "@k8sd/api-types";
 import type { Command } from "commander";
 import type { Output } from "../format/output.ts";
 import { failing } from "../terminal/cli-error.ts";
-import type { CliDeps } from "../terminal/deps.ts";
 import { outputFlag, timeoutFlag } from "../terminal/usage.ts";
 import type { CommonOptions, DaemonSession } from "./daemon-session.ts";
 
@@ -25,14 +24,10 @@ export interface ConfigChange {
 }
 
 export async function changeConfig(
-  { client, signal, timeout, print }: DaemonSession,
-  deps: CliDeps,
+  { follow, print }: DaemonSession,
   { config, dryRun, failure, done }: ConfigChange,
 ): Promise<void> {
-  const { followOperation } = await import("./follow-operation.ts");
-  const body: UpdateClusterConfigRequest = { config, timeout, "dry-run": dryRun };
-  const request = { method: "PUT", path: "/k8sd/cluster/config", body, signal } as const;
-  const answer = await followOperation<UpdateClusterConfigResponse>(client, request, deps).catch(failing(failure));
+  const answer = await follow("updateClusterConfig", { config, "dry-run": dryRun }).catch(failing(failure));
   if (!dryRun) return print(done);
   const { dryRunOutput } = await import("../format/dry-run.ts");
   await print(dryRunOutput(answer));

@@ -20,7 +20,17 @@ test("a command waits for the start of a daemon on a slow machine as long as it 
   await using patient = await slowStart();
   const socket = `${patient.daemon.directory}/control.socket`;
   const ask = (patienceMs?: number) =>
-    createClient(socket, patienceMs).query("GET", "/k8sd/node", { signal: AbortSignal.timeout(60_000) });
+    createClient(socket, patienceMs).call("localNode", { signal: AbortSignal.timeout(60_000) });
   await expect(ask()).rejects.toThrow("Database is still starting");
   expect(await ask(240_000)).toBe("started");
+});
+
+test("a call escapes the ID in its path, and its error names the method and path", async () => {
+  await using daemon = await createFakeDaemon({});
+  const call = createClient(`${daemon.directory}/control.socket`).call("revokeJoinToken", {
+    id: "a/$&",
+    signal: AbortSignal.timeout(60_000),
+  });
+  await expect(call).rejects.toThrow("failed to DELETE /k8sd/cluster/tokens/a%2F%24%26: Not Found");
+  expect(daemon.received).toMatchObject([{ method: "DELETE", path: "/1.0/k8sd/cluster/tokens/a%2F%24%26" }]);
 });
