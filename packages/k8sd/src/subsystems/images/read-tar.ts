@@ -1,3 +1,5 @@
+import { once } from "node:events";
+
 /** The text of files in an archive, by their paths. */
 export type TarFiles = ReadonlyMap<string, string>;
 
@@ -7,12 +9,8 @@ export class TarError extends Error {}
 const blockSize = 512;
 /** Lists of images are far smaller. */
 const maxFileBytes = 16 * 1024 * 1024;
-
-interface Entry {
-  readonly path: string;
-  readonly type: string;
-  readonly bytes: number;
-}
+/** Accepts the V7 format, and reports "drain" after each chunk. */
+const options = { allowUnknownFormat: true, highWaterMark: 0 };
 
 /**
  * Reads an uncompressed tar archive to its end.
@@ -20,91 +18,70 @@ interface Entry {
  * @throws TarError when it is none or ends early
  */
 export async function readTar(source: AsyncIterable<Buffer>, wanted: readonly string[]): Promise<TarFiles> {
+  const { default: tar } = await import("tar-stream");
+  const archive = tar.extract(options);
   const files = new Map<string, string>();
-  let header = Buffer.alloc(0);
-  let entry: Entry | undefined;
-  /** Of the entry, with its padding. */
-  let left = 0;
-  let parts: Buffer[] | undefined;
-  /** From an extended header, for the next entry. */
-  let nextBytes: number | undefined;
-  let isFirst = true;
-  let isOver = false;
+  const end = createEndMarker();
+  let isArchive = false;
 
-  function begin(block: Buffer): void {
-    if (block.every((byte) => byte === 0)) {
-      if (isFirst) throw new TarError("it is not a tar archive");
-      isOver = true;
-      return;
-    }
-    const read = entryOf(block);
-    if (read === undefined) throw new TarError(isFirst ? "it is not a tar archive" : "it is damaged");
-    isFirst = false;
-    entry = { ...read, bytes: nextBytes ?? read.bytes };
-    nextBytes = undefined;
-    left = Math.ceil(entry.bytes / blockSize) * blockSize;
-    const isKept = entry.type === "x" || (wanted.includes(entry.path) && entry.type !== "5");
-    parts = isKept && entry.bytes <= maxFileBytes ? [] : undefined;
-    if (left === 0) end();
-  }
+  archive.on("entry", ({ name, type, size }, content, next) => {
+    const path = name.replace(/^\.\//, "");
+    const isKept = !end.isSeen() && wanted.includes(path) && type !== "directory" && size <= maxFileBytes;
+    isArchive ||= !end.isSeen();
+    end.expectAt(content.offset + blockSize + (type === "directory" ? 0 : Math.ceil(size / blockSize) * blockSize));
+    const parts: Buffer[] = [];
+    content.on("data", (part) => {
+      if (isKept) parts.push(part as Buffer);
+    });
+    content.on("end", () => {
+      if (isKept) files.set(path, Buffer.concat(parts).toString("utf8"));
+      next();
+    });
+  });
 
-  function end(): void {
-    if (entry === undefined || parts === undefined) return;
-    const text = Buffer.concat(parts).subarray(0, entry.bytes).toString("utf8");
-    if (entry.type !== "x") files.set(entry.path, text);
-    else {
-      const size = /^\d+ size=(\d+)$/m.exec(text)?.[1];
-      nextBytes = size === undefined ? undefined : Number(size);
+  const settled = (event: "drain" | "finish", reason: string) =>
+    once(archive as unknown as NodeJS.EventEmitter, event).catch((cause: unknown) => {
+      if (!end.isSeen()) throw new TarError(isArchive ? reason : "it is not a tar archive", { cause });
+    });
+  try {
+    for await (const chunk of source) {
+      // The caller hashes the whole file, so the rest is still read.
+      if (end.isSeen()) continue;
+      end.lookIn(chunk);
+      if (!archive.write(chunk)) await settled("drain", "it is damaged");
     }
-    parts = undefined;
-  }
-
-  for await (const chunk of source) {
-    let rest = chunk;
-    while (rest.length > 0 && !isOver) {
-      if (left > 0) {
-        const part = rest.subarray(0, left);
-        parts?.push(part);
-        rest = rest.subarray(part.length);
-        left -= part.length;
-        if (left === 0) end();
-        continue;
-      }
-      const missing = blockSize - header.length;
-      header = Buffer.concat([header, rest.subarray(0, missing)]);
-      rest = rest.subarray(missing);
-      if (header.length < blockSize) continue;
-      const block = header;
-      header = Buffer.alloc(0);
-      begin(block);
+    // Some programs leave out the end marker.
+    if (!end.isSeen()) {
+      archive.end(undefined);
+      await settled("finish", "it ends early. Copy it again");
     }
+  } finally {
+    archive.destroy();
   }
-  if (isFirst) throw new TarError("it is not a tar archive");
-  // Some programs leave out the empty blocks at the end.
-  if (!isOver && (left > 0 || header.length > 0)) throw new TarError("it ends early. Copy it again");
+  if (!isArchive) throw new TarError("it is not a tar archive");
   return files;
 }
 
-function entryOf(block: Buffer): Entry | undefined {
-  const sum = block.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 0x20 : byte), 0);
-  if (sum !== Number.parseInt(textAt(block, 148, 8), 8)) return undefined;
-  const prefix = textAt(block, 257, 6) === "ustar" ? textAt(block, 345, 155) : "";
-  const name = textAt(block, 0, 100);
-  const path = (prefix === "" ? name : `${prefix}/${name}`).replace(/^\.\//, "");
-  return { path, type: textAt(block, 156, 1), bytes: sizeIn(block) };
-}
-
-/** Octal digits, or a binary number for more than 8 GiB. */
-function sizeIn(block: Buffer): number {
-  const isBinary = ((block[124] ?? 0) & 0x80) !== 0;
-  return isBinary ? Number(block.readBigUInt64BE(128)) : Number.parseInt(textAt(block, 124, 12) || "0", 8);
-}
-
-function textAt(block: Buffer, offset: number, size: number): string {
-  const field = block.subarray(offset, offset + size);
-  const end = field.indexOf(0);
-  return field
-    .subarray(0, end === -1 ? size : end)
-    .toString("utf8")
-    .trim();
+/** Finds the empty block that ends an archive. containerd ignores everything after it, but tar-stream reads on. */
+function createEndMarker() {
+  let chunk: Buffer = Buffer.alloc(0);
+  let chunkOffset = 0;
+  let headerOffset = 0;
+  let isSeen = false;
+  const look = (): void => {
+    const at = headerOffset - chunkOffset;
+    isSeen ||= chunk[at] === 0 && chunk.subarray(at, at + blockSize).every((byte) => byte === 0);
+  };
+  return {
+    isSeen: () => isSeen,
+    lookIn(next: Buffer): void {
+      chunkOffset += chunk.length;
+      chunk = next;
+      look();
+    },
+    expectAt(offset: number): void {
+      headerOffset = offset;
+      look();
+    },
+  };
 }
