@@ -1,10 +1,10 @@
 import { join } from "node:path";
-import { AppError } from "@k8sd/lib/app-error.ts";
+import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import { cniConfigName, formerCniConfigName, renderCniConfig } from "./cni-config.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
 import { renderContainerdFiles } from "./containerd-config.ts";
-import { GrpcRefusal, grpcCall } from "./grpc-probe.ts";
+import { grpcCall } from "./grpc-probe.ts";
 import { renderPodShutdown } from "./pod-shutdown.ts";
 import { readyMs } from "./probe.ts";
 import { componentService } from "./service.ts";
@@ -61,7 +61,7 @@ export const containerd: ComponentSpec = {
         try {
           return await grpcCall({ target: { socket }, method: "/runtime.v1.RuntimeService/Version", signal: abort });
         } catch (error) {
-          if (!(error instanceof GrpcRefusal) || error.code !== unimplemented) throw error;
+          if (errorCode(error) !== unimplemented) throw error;
           // containerd loads all plugins before it opens the socket, so waiting does not help.
           throw new AppError("unavailable", "cannot use containerd: it runs without its runtime interface", {
             retryable: false,

@@ -1,5 +1,6 @@
-import { connect as connectHttp2, constants } from "node:http2";
-import { connect as connectSocket } from "node:net";
+import { checkServerIdentity } from "node:tls";
+import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
+import { urlHost } from "@k8sd/lib/address.ts";
 
 export type GrpcTarget =
   | { readonly socket: string }
@@ -16,77 +17,61 @@ export interface GrpcCall {
   readonly signal: AbortSignal;
 }
 
-/** An error status from the server. */
-export class GrpcRefusal extends Error {
-  override readonly name = "GrpcRefusal";
-  readonly code: number;
+const answerMs = 3000;
 
-  constructor(code: number, message: string) {
-    super(message);
-    this.code = code;
+const channelOptions = {
+  // The limit of containerd and kubelet. A list of Pods has all of their annotations.
+  "grpc.max_receive_message_length": 16 * 1024 * 1024,
+  // The environment's proxy is for downloads.
+  "grpc.enable_http_proxy": 0,
+  // A shared connection would make a probe wait for the backoff of the previous one.
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.enable_channelz": 0,
+  // An IP address cannot be a TLS server name.
+  "grpc.ssl_target_name_override": "localhost",
+};
+
+/**
+ * Makes one unary call to a component on this node, over a new connection, and returns the response message.
+ * @throws an error whose `code` is the gRPC status
+ */
+export async function grpcCall(call: GrpcCall): Promise<Buffer> {
+  const { target, method, request = new Uint8Array(), timeoutMs = answerMs, signal } = call;
+  signal.throwIfAborted();
+  const client = connect(target);
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
+  const running = client.makeUnaryRequest(
+    method,
+    (message: Uint8Array) => Buffer.from(message),
+    (message: Buffer) => message,
+    request,
+    { deadline: Date.now() + timeoutMs },
+    (error, answer = Buffer.alloc(0)) => {
+      if (error === null) resolve(answer);
+      else if (signal.aborted) reject(signal.reason);
+      else reject(Object.assign(new Error(reasonOf(error, timeoutMs)), { code: error.code }));
+    },
+  );
+  const cancel = (): void => running.cancel();
+  signal.addEventListener("abort", cancel, { once: true });
+  try {
+    return await promise;
+  } finally {
+    signal.removeEventListener("abort", cancel);
+    client.close();
   }
 }
 
-const answerMs = 3000;
-/** The limit of containerd and kubelet. A list of Pods has all of their annotations. */
-const largestAnswer = 16 * 1024 * 1024;
-/** Flag byte (not compressed) and length. */
-const headBytes = 5;
-
-function framed(message: Uint8Array): Buffer {
-  const head = Buffer.alloc(headBytes);
-  head.writeUInt32BE(message.length, 1);
-  return Buffer.concat([head, message]);
+function connect(target: GrpcTarget): Client {
+  if ("socket" in target) return new Client(`unix:${target.socket}`, credentials.createInsecure(), channelOptions);
+  const tls = credentials.createSsl(target.ca, target.key, target.cert, {
+    // A certificate that the user supplied must have the loopback address, but need not have the name.
+    checkServerIdentity: (_name, certificate) => checkServerIdentity(urlHost(target.url), certificate),
+  });
+  return new Client(new URL(target.url).host, tls, channelOptions);
 }
 
-/** Makes one unary call and returns the response message. Enough gRPC for the calls to programs on this node. */
-export function grpcCall(call: GrpcCall): Promise<Buffer> {
-  const { target, method, request = new Uint8Array(), timeoutMs = answerMs } = call;
-  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(timeoutMs)]);
-  const session =
-    "socket" in target
-      ? connectHttp2("http://localhost", { createConnection: () => connectSocket(target.socket) })
-      : connectHttp2(target.url, { ca: target.ca, cert: target.cert, key: target.key });
-  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
-  const abort = () =>
-    reject(call.signal.aborted ? call.signal.reason : new Error(`no answer within ${timeoutMs / 1000} s`));
-  signal.addEventListener("abort", abort, { once: true });
-  if (signal.aborted) abort();
-  session.on("error", reject);
-
-  const stream = session.request({
-    [constants.HTTP2_HEADER_METHOD]: "POST",
-    [constants.HTTP2_HEADER_PATH]: method,
-    [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc",
-    [constants.HTTP2_HEADER_TE]: "trailers",
-  });
-  const parts: Buffer[] = [];
-  let size = 0;
-  let status: { code: number; message: string } | undefined;
-  const readStatus = (headers: Readonly<Record<string, unknown>>) => {
-    if (headers["grpc-status"] === undefined) return;
-    status = {
-      code: Number(headers["grpc-status"]),
-      message: decodeURIComponent(String(headers["grpc-message"] ?? "")),
-    };
-  };
-  stream.on("response", readStatus);
-  stream.on("trailers", readStatus);
-  stream.on("data", (part: Buffer) => {
-    size += part.length;
-    if (size > largestAnswer) reject(new Error("the answer is too long"));
-    else parts.push(part);
-  });
-  stream.on("error", reject);
-  stream.on("close", () => reject(new Error("the connection ended without an answer")));
-  stream.on("end", () => {
-    if (status?.code === 0) resolve(Buffer.concat(parts).subarray(headBytes));
-    else if (status !== undefined) reject(new GrpcRefusal(status.code, status.message));
-  });
-  stream.end(framed(request));
-
-  return promise.finally(() => {
-    signal.removeEventListener("abort", abort);
-    session.destroy();
-  });
+function reasonOf({ code, details }: ServiceError, timeoutMs: number): string {
+  if (code === status.DEADLINE_EXCEEDED) return `no answer within ${timeoutMs / 1000} s`;
+  return /Last error: (?:Error: )?(.*?)\.? Resolution note/s.exec(details)?.[1] ?? details;
 }
