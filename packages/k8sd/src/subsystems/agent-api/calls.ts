@@ -3,13 +3,11 @@ import type { JsonValue } from "@bufbuild/protobuf";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Logger } from "pino";
 import { clientOf } from "./authority.ts";
+import { agentMethod, normalize } from "./descriptors.ts";
 import { type AgentError, toAgentError } from "./errors.ts";
-import { type AgentMethodName, type AgentRole, agentMethods, agentProto } from "./methods.ts";
+import { type AgentMethodName, type AgentRole, agentMethods } from "./methods.ts";
 import type { AgentMetrics } from "./metrics.ts";
-import { codecsOf } from "./proto-file.ts";
 import type { AgentService } from "./service.ts";
-
-export const agentCodecs = codecsOf(agentProto);
 
 export interface Incoming {
   /** The client's certificate, if the authority has signed it. */
@@ -46,13 +44,13 @@ export function authorize(certificate: X509Certificate | undefined, role: AgentR
 /** Runs a call of either transport: checks the client, counts the call and converts errors. */
 export function createAgentCalls({ service, metrics, log }: AgentCallsDeps) {
   return async (name: AgentMethodName, incoming: Incoming): Promise<Outcome> => {
-    const { role, http, response } = agentMethods[name];
+    const { role, http } = agentMethods[name];
     const { source, requestId, signal, transport } = incoming;
     const began = performance.now();
     const outcome = await (async (): Promise<Outcome> => {
       const actor = `agent API: ${authorize(incoming.certificate, role)}`;
       const call = { caller: { actor, source }, requestId, signal, body: await incoming.body() };
-      return { answer: agentCodecs(response).normalize(await service.methods[name](call)) };
+      return { answer: normalize(agentMethod(name).output, await service.methods[name](call)) };
     })().catch((error: unknown) => {
       const failed = toAgentError(error, requestId);
       if (failed.unexpected) log.error({ err: error, requestId }, "Unexpected error");

@@ -1,21 +1,21 @@
 import { randomUUID, X509Certificate } from "node:crypto";
 import type { Duplex } from "node:stream";
-import type { JsonValue } from "@bufbuild/protobuf";
+import type { DescService, JsonObject, JsonValue } from "@bufbuild/protobuf";
 import {
   type handleBidiStreamingCall,
   type handleUnaryCall,
-  type MethodDefinition,
   Server,
   ServerCredentials,
   type ServerUnaryCall,
+  type ServiceDefinition,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { bounds } from "@k8sd/api-types";
-import { type AgentCalls, agentCodecs, authorize } from "./calls.ts";
+import { type AgentCalls, authorize } from "./calls.ts";
+import { agentService, definitionOf } from "./descriptors.ts";
 import { toAgentError } from "./errors.ts";
-import { type AgentMethodName, agentMethods, agentProto } from "./methods.ts";
-import { codecsOf, type ProtoFile } from "./proto-file.ts";
-import { reflect, reflectionProtos } from "./reflection.ts";
+import { type AgentMethodName, agentMethods } from "./methods.ts";
+import { reflect, reflectionServices } from "./reflection.ts";
 import { callMs } from "./rest.ts";
 
 export interface AgentGrpc {
@@ -59,9 +59,9 @@ export function createAgentGrpc(call: AgentCalls, closing: AbortSignal): AgentGr
   const methods = Object.fromEntries(
     (Object.keys(agentMethods) as AgentMethodName[]).map((name) => [name, unary(name)]),
   );
-  server.addService(definitionsOf(agentProto, agentCodecs), methods satisfies UntypedServiceImplementation);
+  server.addService(definitionsOf(agentService), methods satisfies UntypedServiceImplementation);
 
-  const reflection: handleBidiStreamingCall<Readonly<Record<string, unknown>>, unknown> = (stream) => {
+  const reflection: handleBidiStreamingCall<JsonObject, JsonObject> = (stream) => {
     try {
       authorize(certificateOf(stream), "viewer");
     } catch (error) {
@@ -69,11 +69,11 @@ export function createAgentGrpc(call: AgentCalls, closing: AbortSignal): AgentGr
       stream.emit("error", { code, details: message });
       return;
     }
-    stream.on("data", (request: Readonly<Record<string, unknown>>) => stream.write(reflect(request)));
+    stream.on("data", (request: JsonObject) => stream.write(reflect(request)));
     stream.on("end", () => stream.end());
   };
-  for (const proto of reflectionProtos) {
-    server.addService(definitionsOf(proto, codecsOf(proto)), { ServerReflectionInfo: reflection });
+  for (const service of reflectionServices) {
+    server.addService(definitionsOf(service), { ServerReflectionInfo: reflection });
   }
 
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -92,22 +92,6 @@ function certificateOf(call: Pick<ServerUnaryCall<unknown, unknown>, "getAuthCon
   return raw === undefined ? undefined : new X509Certificate(raw);
 }
 
-type Definitions = Readonly<Record<string, MethodDefinition<unknown, unknown>>>;
-
-function definitionsOf(proto: ProtoFile, codecs: ReturnType<typeof codecsOf>): Definitions {
-  return Object.fromEntries(
-    Object.entries(proto.methods).map(([name, { request, response, streams = false }]) => {
-      const serialize = (message: string) => (value: unknown) => codecs(message).encode(value as JsonValue);
-      const deserialize = (message: string) => (bytes: Buffer) => codecs(message).decode(bytes);
-      return [
-        name,
-        {
-          path: `/${proto.package}.${proto.service}/${name}`,
-          ...{ requestStream: streams, responseStream: streams },
-          ...{ requestSerialize: serialize(request), requestDeserialize: deserialize(request) },
-          ...{ responseSerialize: serialize(response), responseDeserialize: deserialize(response) },
-        },
-      ];
-    }),
-  );
+function definitionsOf(service: DescService): ServiceDefinition {
+  return Object.fromEntries(service.methods.map((method) => [method.name, definitionOf(method)]));
 }

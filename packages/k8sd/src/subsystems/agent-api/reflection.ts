@@ -1,79 +1,34 @@
-import { toBinary } from "@bufbuild/protobuf";
-import { FileDescriptorProtoSchema, file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
-import { agentProto } from "./methods.ts";
-import { describeFile, type ProtoFile } from "./proto-file.ts";
+import { type JsonObject, toBinary } from "@bufbuild/protobuf";
+import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
+import { ReflectionV1Implementation } from "@grpc/reflection/build/src/implementations/reflection-v1.js";
+import { descriptors, serviceNamed } from "./descriptors.ts";
 
-const method = "ServerReflectionInfo";
-
-/** gRPC's reflection service. Clients ask for the newer package first, and older ones only know the other. */
-const reflectionOf = (name: "grpc.reflection.v1" | "grpc.reflection.v1alpha"): ProtoFile => ({
-  name: `${name.replaceAll(".", "/")}/reflection.proto`,
-  package: name,
-  service: "ServerReflection",
-  methods: { [method]: { request: "ServerReflectionRequest", response: "ServerReflectionResponse", streams: true } },
-  messages: {
-    ServerReflectionRequest: {
-      host: "string",
-      file_by_filename: "optional string = 3",
-      file_containing_symbol: "optional string = 4",
-      file_containing_extension: "optional ExtensionRequest = 5",
-      all_extension_numbers_of_type: "optional string = 6",
-      list_services: "optional string = 7",
-    },
-    ExtensionRequest: { containing_type: "string", extension_number: "int32" },
-    ServerReflectionResponse: {
-      valid_host: "string",
-      original_request: "ServerReflectionRequest",
-      file_descriptor_response: "FileDescriptorResponse = 4",
-      list_services_response: "ListServiceResponse = 6",
-      error_response: "ErrorResponse = 7",
-    },
-    FileDescriptorResponse: { file_descriptor_proto: "repeated bytes" },
-    ListServiceResponse: { service: "repeated ServiceResponse" },
-    ServiceResponse: { name: "string" },
-    ErrorResponse: { error_code: "int32", error_message: "string" },
-  },
-});
-
-export const reflectionProtos = [reflectionOf("grpc.reflection.v1"), reflectionOf("grpc.reflection.v1alpha")] as const;
-
-const protos = [agentProto, ...reflectionProtos];
-const notFound = 5;
-
-/** The descriptor of each file, in base64 as JSON has bytes. */
-const files = new Map(
-  [...protos.map(describeFile), file_google_protobuf_timestamp.proto].map((file) => [
-    file.name,
-    Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString("base64"),
-  ]),
+/** Both have the same messages. Clients ask for the newer package first, and older clients only know the other. */
+export const reflectionServices = ["v1", "v1alpha"].map((version) =>
+  serviceNamed(`grpc.reflection.${version}.ServerReflection`),
 );
 
-/** The file that declares a service, a method, a message or an enum. */
-function fileOfSymbol(symbol: string): string | undefined {
-  if (symbol === "google.protobuf.Timestamp") return file_google_protobuf_timestamp.proto.name;
-  return protos.find((proto) => {
-    const { messages, enums = {}, methods, service } = proto;
-    const names = [service, ...Object.keys(methods).map((name) => `${service}.${name}`)];
-    return [...names, ...Object.keys(messages), ...Object.keys(enums)].some(
-      (name) => `${proto.package}.${name}` === symbol,
-    );
-  })?.name;
-}
+const fileDescriptorProtos = [...descriptors.files].map(({ proto }) =>
+  Buffer.from(toBinary(FileDescriptorProtoSchema, proto)),
+);
 
-/** Answers a client that asks which services there are and how they are called. */
-export function reflect(request: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  const common = { original_request: request };
-  const fileAnswer = (name: string | undefined, asked: unknown) => {
-    const file = name === undefined ? undefined : files.get(name);
-    return file === undefined
-      ? { ...common, error_response: { error_code: notFound, error_message: `${String(asked)} is not known` } }
-      : { ...common, file_descriptor_response: { file_descriptor_proto: [file] } };
+/** The library's ReflectionService wraps this class, but reads .proto files from its package, which the bundle does not have. */
+const reflection = new ReflectionV1Implementation({
+  all: { format: "Protocol Buffer 3 EnumDescriptorProto", type: {}, fileDescriptorProtos },
+});
+
+/** Responds to a client that asks for the services and their messages. Both messages are in their JSON form. */
+export function reflect(request: JsonObject): JsonObject {
+  const messageRequest = Object.keys(request).find((field) => field !== "host");
+  const { fileDescriptorResponse, ...rest } = reflection.handleServerReflectionRequest({
+    host: "",
+    ...request,
+    ...({ messageRequest } as object),
+  });
+  const files = fileDescriptorResponse?.fileDescriptorProto?.map((file) => Buffer.from(file).toString("base64"));
+  return {
+    ...(rest as JsonObject),
+    originalRequest: request,
+    ...(files && { fileDescriptorResponse: { fileDescriptorProto: files } }),
   };
-  const { file_by_filename: byName, file_containing_symbol: symbol, list_services: list } = request;
-  if (list !== undefined) {
-    const service = protos.map((proto) => ({ name: `${proto.package}.${proto.service}` }));
-    return { ...common, list_services_response: { service } };
-  }
-  if (typeof byName === "string") return fileAnswer(byName, byName);
-  return fileAnswer(typeof symbol === "string" ? fileOfSymbol(symbol) : undefined, symbol ?? "the extension");
 }

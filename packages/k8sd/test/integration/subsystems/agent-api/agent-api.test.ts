@@ -7,9 +7,9 @@ import { Client, credentials as grpcCredentials, Metadata } from "@grpc/grpc-js"
 import { execa } from "execa";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { version } from "../../../../src/core/version.ts";
-import { type AgentMethodName, agentMethods, agentProto } from "../../../../src/subsystems/agent-api/methods.ts";
-import { codecsOf } from "../../../../src/subsystems/agent-api/proto-file.ts";
-import { reflectionProtos } from "../../../../src/subsystems/agent-api/reflection.ts";
+import { agentMethod, definitionOf } from "../../../../src/subsystems/agent-api/descriptors.ts";
+import type { AgentMethodName } from "../../../../src/subsystems/agent-api/methods.ts";
+import { reflectionServices } from "../../../../src/subsystems/agent-api/reflection.ts";
 import { type Answer, call } from "../../core/http/fixtures.ts";
 import { bootstrap, createNode, freePort, type TestNode } from "../membership/join/nodes.ts";
 
@@ -20,7 +20,6 @@ interface Credentials {
 }
 
 const clusterPath = "/api/v1alpha1/cluster";
-const codecs = codecsOf(agentProto);
 
 /** An address cannot be a TLS server name. */
 const byName = { "grpc.ssl_target_name_override": "localhost" };
@@ -73,12 +72,12 @@ const phase = async () => (await cluster()).status.phase;
 function grpc(name: AgentMethodName, request: JsonValue = {}, who = admin): Promise<JsonValue> {
   const [ca, key, cert] = [who.ca, who.key, who.certificate].map((pem) => Buffer.from(pem));
   const client = new Client(address, grpcCredentials.createSsl(ca, key, cert), byName);
-  const { request: asked, response } = agentMethods[name];
+  const { requestSerialize, responseDeserialize } = definitionOf(agentMethod(name));
   return new Promise<JsonValue>((resolve, reject) => {
     client.makeUnaryRequest(
       `/agent.v1alpha1.AgentAPI/${name}`,
-      (value: JsonValue) => codecs(asked).encode(value),
-      (bytes: Buffer) => codecs(response).decode(bytes),
+      requestSerialize,
+      responseDeserialize,
       request,
       new Metadata(),
       (error, answer) => (error === null ? resolve(answer ?? {}) : reject(error)),
@@ -260,20 +259,22 @@ spec:
     expect(await grpc("GetCluster")).toEqual(await cluster());
   });
 
-  test("describes itself to clients without its .proto file", async () => {
-    const [proto] = reflectionProtos;
-    const { encode } = codecsOf(proto)("ServerReflectionRequest");
-    const { decode } = codecsOf(proto)("ServerReflectionResponse");
-    const [ca, key, cert] = [admin.ca, admin.key, admin.certificate].map((pem) => Buffer.from(pem));
-    const client = new Client(address, grpcCredentials.createSsl(ca, key, cert), byName);
-    const path = `/${proto.package}.ServerReflection/ServerReflectionInfo`;
-    const stream = client.makeBidiStreamRequest(path, encode, decode, new Metadata());
-    stream.write({ file_containing_symbol: "agent.v1alpha1.AgentAPI" });
-    const answer = await new Promise((resolve, reject) => stream.once("data", resolve).once("error", reject));
-    stream.end();
-    client.close();
-    expect(answer).toMatchObject({ file_descriptor_response: { file_descriptor_proto: [expect.any(String)] } });
-  });
+  test.each(reflectionServices.flatMap(({ methods }) => methods.map(definitionOf)))(
+    "describes itself to clients with a certificate through $path",
+    async ({ path, requestSerialize, responseDeserialize }) => {
+      const ask = (...pems: readonly string[]) => {
+        const [ca, key, cert] = pems.map((pem) => Buffer.from(pem));
+        const client = new Client(address, grpcCredentials.createSsl(ca, key, cert), byName);
+        const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, new Metadata());
+        stream.end({ fileContainingSymbol: "agent.v1alpha1.AgentAPI" });
+        return stream.toArray().finally(() => client.close());
+      };
+      expect(await ask(viewer.ca, viewer.key, viewer.certificate)).toMatchObject([
+        { fileDescriptorResponse: { fileDescriptorProto: [expect.any(String), expect.any(String)] } },
+      ]);
+      await expect(ask(viewer.ca)).rejects.toMatchObject({ code: 16 });
+    },
+  );
 
   test("keeps the wish to stop the workloads over a restart", async () => {
     const patch = { spec: { disableWorkloads: true } };
