@@ -130,7 +130,7 @@ export function createS3Store(options: S3Options, deps: S3Deps): S3Store {
           ...(token === "" ? {} : { "continuation-token": token }),
         };
         const page = await call({ what: "list the store", method: "GET", query }, signal);
-        const { objects, next } = parseList(page.content.toString("utf8"));
+        const { objects, next } = await parseList(page.content);
         for (const { key, bytes } of objects) {
           const name = key.slice(options.prefix.length);
           if (!name.includes("/")) found.push({ name, bytes });

@@ -5,8 +5,8 @@ import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
-import { encodedPath, encodedQuery, type S3Credentials, type S3Request, signed } from "./sign.ts";
-import { textOf } from "./xml.ts";
+import { type S3Credentials, type S3Request, signed } from "./sign.ts";
+import { parseError } from "./xml.ts";
 
 export interface S3Options {
   /** https://HOST[:PORT]. The bucket is the first part of the path. */
@@ -84,7 +84,7 @@ export function createS3Caller(options: S3Options, deps: S3Deps): S3Caller {
     try {
       const answer = await send(asked, signal);
       const { statusCode: status = 0, headers } = answer;
-      if (status < 200 || status >= 300) throw responseError(asked, status, (await contentOf(answer)).toString("utf8"));
+      if (status < 200 || status >= 300) throw await responseError(asked, status, await contentOf(answer));
       await use(answer, { status, headers });
     } catch (error) {
       signal.throwIfAborted();
@@ -110,22 +110,22 @@ export function createS3Caller(options: S3Options, deps: S3Deps): S3Caller {
     });
   }
 
-  function send(asked: S3Call, signal: AbortSignal): Promise<IncomingMessage> {
+  async function send(asked: S3Call, signal: AbortSignal): Promise<IncomingMessage> {
     const { method, key, query = {}, body } = asked;
     const checksum = method === "PUT" && body !== undefined ? { "content-md5": body.md5 } : {};
     const headers = { ...asked.headers, ...checksum };
     const path = `/${options.bucket}${key === undefined ? "" : `/${key}`}`;
     const bodyHash = body?.hash ?? sha256("");
     const request: S3Request = { method, host: url.host, path, query, headers, bodyHash };
-    const search = encodedQuery(query);
+    const sent = await signed(request, options.credentials, options.region, new Date(now()));
     const length = body === undefined ? {} : { "content-length": String(body.bytes) };
     const make = url.protocol === "https:" ? requestHttps : requestHttp;
     const outgoing = make({
       host: url.hostname.replace(/^\[|\]$/g, ""),
       port: url.port || (url.protocol === "https:" ? 443 : 80),
       method,
-      path: encodedPath(path) + (search === "" ? "" : `?${search}`),
-      headers: { ...signed(request, options.credentials, options.region, new Date(now())), ...length },
+      path: sent.path,
+      headers: { ...sent.headers, ...length },
       signal,
       timeout: silentMs,
       ...(options.ca === undefined ? {} : { ca: options.ca }),
@@ -171,9 +171,12 @@ export function createS3Caller(options: S3Options, deps: S3Deps): S3Caller {
 }
 
 /** The error for a response that is not successful. */
-export function responseError({ what, key }: Pick<S3Call, "what" | "key">, status: number, body: string): AppError {
-  const code = textOf(body, "Code") ?? `status ${status}`;
-  const message = textOf(body, "Message");
+export async function responseError(
+  { what, key }: Pick<S3Call, "what" | "key">,
+  status: number,
+  body: Buffer,
+): Promise<AppError> {
+  const { code = `status ${status}`, message } = await parseError(body);
   const text = `cannot ${what}: the store answered ${code}${message === undefined ? "" : `: ${message}`}`;
   // A missing feature of the store; there is no error code for it.
   if (status === 501) return new AppError("invalid", text, { remedy: "Use a store that supports this request." });

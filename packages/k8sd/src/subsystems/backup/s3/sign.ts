@@ -1,4 +1,4 @@
-import { createHash, createHmac } from "node:crypto";
+import type { OutgoingHttpHeaders } from "node:http";
 
 export interface S3Credentials {
   readonly accessKeyId: string;
@@ -17,56 +17,30 @@ export interface S3Request {
   readonly bodyHash: string;
 }
 
-const algorithm = "AWS4-HMAC-SHA256";
-
-/** All headers of a request, signed with AWS Signature Version 4. */
-export function signed(
+/** The encoded path and all headers of a request, signed with AWS Signature Version 4. */
+export async function signed(
   request: S3Request,
   credentials: S3Credentials,
   region: string,
   now: Date,
-): Readonly<Record<string, string>> {
-  const time = now.toISOString().replaceAll(/[-:]|\.\d+/g, "");
-  const day = time.slice(0, 8);
-  const headers: Record<string, string> = {
-    ...request.headers,
-    host: request.host,
-    "x-amz-content-sha256": request.bodyHash,
-    "x-amz-date": time,
+): Promise<{ readonly path: string; readonly headers: OutgoingHttpHeaders }> {
+  const { default: aws4 } = await import("aws4");
+  const query = Object.entries(request.query).map(([name, value]) => `${encoded(name)}=${encoded(value)}`);
+  const path = request.path.split("/").map(encoded).join("/") + (query.length > 0 ? `?${query.sort().join("&")}` : "");
+  const unsigned = {
+    service: "s3",
+    region,
+    method: request.method,
+    path,
+    headers: {
+      ...request.headers,
+      host: request.host,
+      "x-amz-content-sha256": request.bodyHash,
+      "x-amz-date": now.toISOString().replaceAll(/[-:]|\.\d+/g, ""),
+    },
+    extraHeadersToInclude: { range: true },
   };
-  const names = Object.keys(headers).sort();
-  const canonical = [
-    request.method,
-    encodedPath(request.path),
-    encodedQuery(request.query),
-    ...names.map((name) => `${name}:${headers[name]?.trim()}`),
-    "",
-    names.join(";"),
-    request.bodyHash,
-  ].join("\n");
-  const scope = `${day}/${region}/s3/aws4_request`;
-  const text = [algorithm, time, scope, createHash("sha256").update(canonical).digest("hex")].join("\n");
-  const key = [day, region, "s3", "aws4_request"].reduce<Buffer | string>(
-    (parent, part) => createHmac("sha256", parent).update(part).digest(),
-    `AWS4${credentials.secretAccessKey}`,
-  );
-  const signature = createHmac("sha256", key).update(text).digest("hex");
-  const { accessKeyId } = credentials;
-  return {
-    ...headers,
-    authorization: `${algorithm} Credential=${accessKeyId}/${scope},SignedHeaders=${names.join(";")},Signature=${signature}`,
-  };
-}
-
-export function encodedPath(path: string): string {
-  return path.split("/").map(encoded).join("/");
-}
-
-export function encodedQuery(query: Readonly<Record<string, string>>): string {
-  return Object.entries(query)
-    .map(([name, value]) => `${encoded(name)}=${encoded(value)}`)
-    .sort()
-    .join("&");
+  return { path, headers: aws4.sign(unsigned, credentials).headers ?? {} };
 }
 
 /** Encodes everything except RFC 3986's unreserved characters; encodeURIComponent leaves out five more. */

@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { addAbortSignal, Readable } from "node:stream";
 import { AppError, isKind } from "@k8sd/lib/app-error.ts";
 import { responseError, type S3Body, type S3Call, type S3Caller, sha256 } from "./request.ts";
-import { escaped, parseUploads, textOf } from "./xml.ts";
+import { completionOf, parseUploadId, parseUploads } from "./xml.ts";
 
 /** A retry repeats at most this much. */
 const defaultPartBytes = 16 * 1024 ** 2;
@@ -52,7 +52,7 @@ export function createUploads(
   ): Promise<void> {
     const headers = { [bytesHeader]: String(size) };
     const begun = await call({ what, method: "POST", key, query: { uploads: "" }, headers }, signal);
-    const uploadId = textOf(begun.content.toString("utf8"), "UploadId");
+    const uploadId = await parseUploadId(begun.content);
     if (uploadId === undefined) throw new AppError("internal", `cannot ${what}: the store returned no upload ID`);
     try {
       const tags: string[] = [];
@@ -80,17 +80,12 @@ export function createUploads(
     { size, tags }: { readonly size: number; readonly tags: readonly string[] },
     signal: AbortSignal,
   ): Promise<void> {
-    const parts = tags.map(
-      (tag, index) => `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escaped(tag)}</ETag></Part>`,
-    );
-    const text = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
-    const asked: S3Call = { what, method: "POST", key, query: { uploadId }, body: textBody(text) };
+    const asked: S3Call = { what, method: "POST", key, query: { uploadId }, body: textBody(await completionOf(tags)) };
     for (let attempt = 0; ; attempt++) {
       try {
         const { content } = await call(asked, signal);
-        const answer = content.toString("utf8");
         // The status is sent before the parts are assembled, so an error may arrive with status 200.
-        if (answer.includes("<Error>")) throw responseError(asked, 500, answer);
+        if (content.includes("<Error>")) throw await responseError(asked, 500, content);
         return;
       } catch (error) {
         // An earlier attempt may have succeeded while its response was lost.
@@ -124,7 +119,7 @@ export function createUploads(
     abandon: async (key, signal) => {
       const asked = { what: "look for uploads", method: "GET", query: { uploads: "", prefix: key } } as const;
       const { content } = await call(asked, signal);
-      for (const upload of parseUploads(content.toString("utf8"))) {
+      for (const upload of await parseUploads(content)) {
         if (upload.key === key) await end(key, upload.id, signal);
       }
     },
