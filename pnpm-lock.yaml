@@ -78,6 +78,9 @@ importers:
       hono:
         specifier: 4.13.19
         version: 4.13.19
+      uplot:
+        specifier: 1.6.32
+        version: 1.6.32
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -1656,6 +1659,9 @@ packages:
     resolution: {integrity: sha512-D4g+mxFeQGQHzCfnvij+R35ukJ0658Zzudw7j16p4tBBbNasKkKM4SocYxqhwT5xA7a9JYWDzKkEFyMlRi5sng==}
     engines: {node: '>=20'}
 
+  uplot@1.6.32:
+    resolution: {integrity: sha512-KIMVnG68zvu5XXUbC4LQEPnhwOxBuLyW1AHtpm6IKTXImkbLgkMy+jabjLgSLMasNuGGzQm/ep3tOkyTxpiQIw==}
+
   utf8-codec@1.0.0:
     resolution: {integrity: sha512-S/QSLezp3qvG4ld5PUfXiH7mCFxLKjSVZRFkB3DOjgwHuJPFDkInAXc/anf7BAbHt/D38ozDzL+QMZ6/7gsI6w==}
 
@@ -3174,6 +3180,8 @@ snapshots:
   unicorn-magic@0.3.0: {}
 
   unlimited-timeout@0.1.0: {}
+
+  uplot@1.6.32: {}
 
   utf8-codec@1.0.0: {}
 

@@ -1,7 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { defineConfig, type Plugin } from "rolldown";
+import { pagePaths } from "./packages/cli/src/dashboard/page-files.ts";
 
 const resolve = { conditionNames: ["source", "node", "import"] };
 
@@ -32,15 +32,12 @@ const inParts = (name: string, input: string, dir: string) => ({
   },
 });
 
-const pageFolder = fileURLToPath(new URL("packages/cli/src/dashboard/page", import.meta.url));
-
 /** Puts the files of the dashboard's page beside the program, as they are. */
 const dashboardPage: Plugin = {
   name: "dashboard-page",
-  generateBundle() {
-    const names = readdirSync(pageFolder).filter((name) => !/\.(json|ts)$/.test(name));
-    for (const name of names) {
-      this.emitFile({ type: "asset", fileName: `page/${name}`, source: readFileSync(join(pageFolder, name)) });
+  async generateBundle() {
+    for (const [name, path] of await pagePaths()) {
+      this.emitFile({ type: "asset", fileName: `page/${name}`, source: await readFile(path) });
     }
   },
 };

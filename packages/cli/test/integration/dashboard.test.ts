@@ -41,6 +41,10 @@ test("k8s dashboard serves the page and its views until Ctrl-C", async ({ onTest
   const page = await fetch(origin, { headers });
   const source = new URL("../../src/dashboard/page/index.html", import.meta.url);
   expect(await page.text()).toBe(await readFile(source, "utf8"));
+  const asset = async (name: string) => (await fetch(`${origin}/assets/${name}`, { headers })).text();
+  expect(await asset("uplot.js")).toContain("var uPlot=");
+  expect(await asset("uplot.css")).toContain(".uplot");
+  expect(await asset("uplot-license.txt")).toContain("MIT License");
 
   const events = await fetch(`${origin}/events`, { headers });
   const reader = events.body?.pipeThrough(new TextDecoderStream()).getReader();

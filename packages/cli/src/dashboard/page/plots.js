@@ -37,7 +37,7 @@ export function createPlot(first) {
   const resized = new ResizeObserver(() => {
     const width = drawing.clientWidth;
     if (width === 0) return;
-    if (drawn === undefined) drawn = new uPlot(optionsOf(width, drawing, describe), [plot.times, plot.values], drawing);
+    if (drawn === undefined) drawn = new uPlot(optionsOf(width, drawing, describe), dataOf(plot), drawing);
     else drawn.setSize({ width, height });
   });
   resized.observe(drawing);
@@ -51,9 +51,17 @@ export function createPlot(first) {
       setText(title, next.title);
       if (same && value.textContent !== "") return;
       describe(undefined);
-      drawn?.setData([next.times, next.values]);
+      drawn?.setData(dataOf(next));
     },
   };
+}
+
+/**
+ * @param {Plot} plot
+ * @returns {uPlot.AlignedData}
+ */
+function dataOf({ times, values }) {
+  return [[...times], [...values]];
 }
 
 /**
@@ -143,7 +151,7 @@ function marksBetween(min, max) {
  * Values without neighbours have no line.
  * @param {uPlot} plot
  */
-function lonelyValues({ data: [, values] }) {
+function lonelyValues({ data: [, values = []] }) {
   return [...values.keys()].filter((index) => {
     const isLonely = (values[index - 1] ?? null) === null && (values[index + 1] ?? null) === null;
     return isLonely && values[index] !== null;
