@@ -89,13 +89,16 @@ export function createCache(options: CacheOptions): Cache {
     const made = await find<T>(kind, name);
     if (made !== undefined) return made;
     await using temporary = await scratch();
-    const record = await make(temporary.path);
-    await writeFile(join(temporary.path, recordFile), `${JSON.stringify(record, undefined, 2)}\n`);
+    // dpkg gives the directory that it fills the date of a package, and `prune` would take it for a leftover.
+    const entry = join(temporary.path, "entry");
+    await mkdir(entry);
+    const record = await make(entry);
+    await writeFile(join(entry, recordFile), `${JSON.stringify(record, undefined, 2)}\n`);
     await mkdir(join(options.directory, kind), { recursive: true });
     // A directory without a record is incomplete.
     await rm(path(kind, name), { recursive: true, force: true });
-    await chmod(temporary.path, 0o755);
-    await rename(temporary.path, path(kind, name));
+    await chmod(entry, 0o755);
+    await rename(entry, path(kind, name));
     return record;
   }
 

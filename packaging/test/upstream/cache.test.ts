@@ -75,6 +75,18 @@ describe("cache", () => {
     expect((await readdir(join(directory.path, "parts"))).toSorted()).toEqual(["new", "used"]);
   });
 
+  it("does not prune an entry that is being filled with old files", async () => {
+    await using directory = await temporaryDirectory();
+    const cache = aCache(directory.path);
+    await cache.obtain("parts", "unpacked", async (entry) => {
+      await writeFile(join(entry, "file"), "");
+      await utimes(entry, 1, 1);
+      await cache.prune();
+      return {};
+    });
+    expect((await readdir(cache.path("parts", "unpacked"))).toSorted()).toEqual(["file", "record.json"]);
+  });
+
   it("combines directories by hard links", async () => {
     await using directory = await temporaryDirectory();
     const [from, to] = [join(directory.path, "from"), join(directory.path, "to")];
