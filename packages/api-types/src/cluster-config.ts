@@ -1,54 +1,33 @@
 import { z } from "zod";
 import { mapOf, nanoseconds, text, textList } from "./bounds.ts";
+import {
+  allConfigKeys,
+  type ConfigKey,
+  type ConfigValues,
+  nestPaths,
+  type UserFacingClusterConfig,
+} from "./config-shape.ts";
 import { userFacingDatastoreConfig } from "./datastore.ts";
 
-const flag = z.boolean().optional();
-const number = z.int().optional();
+const valueSchemas: { readonly [Type in keyof ConfigValues]: z.ZodType<ConfigValues[Type]> } = {
+  boolean: z.boolean(),
+  integer: z.int(),
+  string: text,
+  list: textList,
+  annotations: mapOf(z.string().max(64 * 1024)),
+};
 
-/** All values are optional, because an absent value differs from false, "" and 0. Keys are in the order of output. */
-export const userFacingClusterConfig = z.strictObject({
-  network: z
-    .strictObject({
-      enabled: flag,
-      /** Always present in answers. Null means unset, which has the effect of true. */
-      "kube-proxy-enabled": z.boolean().nullable().optional(),
-      /** "wireguard" or "none". */
-      encryption: text.optional(),
-    })
-    .optional(),
-  dns: z
-    .strictObject({
-      enabled: flag,
-      "cluster-domain": text.optional(),
-      "service-ip": text.optional(),
-      "upstream-nameservers": textList.optional(),
-    })
-    .optional(),
-  ingress: z
-    .strictObject({ enabled: flag, "default-tls-secret": text.optional(), "enable-proxy-protocol": flag })
-    .optional(),
-  "load-balancer": z
-    .strictObject({
-      enabled: flag,
-      cidrs: textList.optional(),
-      "l2-mode": flag,
-      "l2-interfaces": textList.optional(),
-      "bgp-mode": flag,
-      "bgp-local-asn": number,
-      "bgp-peer-address": text.optional(),
-      "bgp-peer-asn": number,
-      "bgp-peer-port": number,
-    })
-    .optional(),
-  "local-storage": z
-    .strictObject({ enabled: flag, "local-path": text.optional(), "reclaim-policy": text.optional(), default: flag })
-    .optional(),
-  gateway: z.strictObject({ enabled: flag }).optional(),
-  "metrics-server": z.strictObject({ enabled: flag }).optional(),
-  "cloud-provider": text.optional(),
-  annotations: mapOf(z.string().max(64 * 1024)).optional(),
-});
-export type UserFacingClusterConfig = z.infer<typeof userFacingClusterConfig>;
+function keySchema({ type, nullable }: ConfigKey): z.ZodType {
+  return (nullable ? valueSchemas[type].nullable() : valueSchemas[type]).optional();
+}
+
+/** The schema and its type derive from the same table, which the compiler cannot follow. */
+export const userFacingClusterConfig = z.strictObject(
+  nestPaths(
+    allConfigKeys.map((key) => [key.path, keySchema(key)]),
+    (section) => z.strictObject(section).optional(),
+  ),
+) as z.ZodType as z.ZodType<UserFacingClusterConfig, UserFacingClusterConfig> & Pick<z.ZodObject, "shape">;
 
 export const getClusterConfigResponse = z.object({
   /** The configuration, despite its name in the contract. */

@@ -7,6 +7,8 @@ export { bounds, type Empty } from "./bounds.ts";
 export * from "./certificates.ts";
 export * from "./cluster.ts";
 export * from "./cluster-config.ts";
+export * from "./config-keys.ts";
+export * from "./config-shape.ts";
 export * from "./core.ts";
 export * from "./datastore.ts";
 export { type Fitted, fit, nearest, takesNull, type UnknownKey, withoutWrappers } from "./decode-like-go.ts";

@@ -1,63 +1,49 @@
 import type { UserFacingClusterConfig } from "@k8sd/api-types";
-import { type ConfigSection, configSections, splitKey } from "../input/config-keys.ts";
+import { allConfigKeys, type ConfigKey, nestPaths, valueAt } from "@k8sd/api-types/config-shape.ts";
+import { valueTypes } from "../input/parse-config-value.ts";
 import type { Output } from "./output.ts";
 import { formatYaml, type YamlValue } from "./yaml.ts";
 
-type Values = Readonly<Record<string, YamlValue | undefined>>;
+/** Returns undefined for a key that is not set. */
+type Lookup = (key: ConfigKey) => YamlValue | undefined;
 
-/** @param key `section`, `section.name`, or "" for all keys. @returns undefined for a key that `k8s get` does not show */
-export function configOutput(config: UserFacingClusterConfig, key: string): Output | undefined {
-  const shown = {
-    ...config,
-    network: { ...config.network, "kube-proxy-enabled": config.network?.["kube-proxy-enabled"] ?? true },
-    "metrics-server": {},
-    "cloud-provider": undefined,
-    annotations: undefined,
-  };
-  if (key === "") {
+const lookupIn =
+  (config: UserFacingClusterConfig): Lookup =>
+  (key) =>
+    (valueAt(config, key.path) as YamlValue | null | undefined) ?? undefined;
+
+/** @param path `section`, `section.name`, or "" for all keys. @returns undefined for a key that `k8s get` does not show */
+export function configOutput(config: UserFacingClusterConfig, path: string): Output | undefined {
+  const given = lookupIn(config);
+  const shown: Lookup = (key) => (key.hidden ? undefined : (given(key) ?? (key.nullable ? key.default : undefined)));
+  if (path === "") {
     const yaml = () => configYaml(shown);
     return { plain: () => formatYaml(yaml()), json: () => configJson(shown), yaml };
   }
-  const { section, name } = splitKey(key);
-  if (section === undefined || section.name === "metrics-server") return undefined;
-  const values = sectionValues(shown, section);
-  if (name === undefined) return { plain: () => formatYaml(values), json: () => values, yaml: () => values };
-  const leaf = section.keys.find((known) => known.name === name);
-  return leaf && leafOutput(values[name], leaf.type.unset);
+  const visible = allConfigKeys.filter((key) => !key.hidden);
+  const leaf = visible.find((key) => key.path === path);
+  if (leaf !== undefined) return leafOutput(shown(leaf), valueTypes[leaf.type].unset);
+  const section = visible.filter((key) => key.path.startsWith(`${path}.`));
+  if (section.length === 0) return undefined;
+  const values = nestPaths(section.map((key) => [key.path.slice(path.length + 1), shown(key)]));
+  return { plain: () => formatYaml(values), json: () => values, yaml: () => values };
 }
 
-/** Includes empty sections, and null for an unset `kube-proxy-enabled`. */
-function configJson(config: UserFacingClusterConfig): object {
-  const sections = configSections.map((section) => {
-    const values = sectionValues(config, section);
-    return [
-      section.name,
-      section.name === "network" ? { ...values, "kube-proxy-enabled": values["kube-proxy-enabled"] ?? null } : values,
-    ];
-  });
-  return {
-    ...Object.fromEntries(sections),
-    "cloud-provider": config["cloud-provider"],
-    annotations: config.annotations,
-  };
+/** Includes empty sections, and null for a nullable key that is not set, at the end of its section. */
+function configJson(valueOfKey: Lookup): object {
+  const unset = allConfigKeys.filter((key) => key.nullable && valueOfKey(key) === undefined);
+  return nestPaths([
+    ...allConfigKeys.map((key) => [key.path, valueOfKey(key)] as const),
+    ...unset.map((key) => [key.path, null] as const),
+  ]);
 }
 
 /** Omits empty sections. */
-function configYaml(config: UserFacingClusterConfig): YamlValue {
-  const sections = configSections
-    .map((section) => [section.name, sectionValues(config, section)] as const)
-    .filter(([, values]) => Object.keys(values).length > 0);
-  return {
-    ...Object.fromEntries(sections),
-    "cloud-provider": config["cloud-provider"],
-    annotations: config.annotations,
-  };
-}
-
-/** Keys that are set, in the order of output. */
-function sectionValues(config: UserFacingClusterConfig, { name, keys }: ConfigSection): Values {
-  const section: Values = config[name] ?? {};
-  return Object.fromEntries(keys.flatMap((key) => (section[key.name] == null ? [] : [[key.name, section[key.name]]])));
+function configYaml(valueOfKey: Lookup): YamlValue {
+  return nestPaths(
+    allConfigKeys.map((key) => [key.path, valueOfKey(key)]),
+    (section) => (Object.keys(section).length === 0 ? undefined : section),
+  );
 }
 
 function leafOutput(value: YamlValue | undefined, unset: YamlValue): Output {
@@ -74,7 +60,7 @@ function leafOutput(value: YamlValue | undefined, unset: YamlValue): Output {
 export function setOutput(config: UserFacingClusterConfig): Output {
   return {
     plain: () => "Configuration updated.",
-    json: () => ({ "cluster-config": configJson(config) }),
-    yaml: () => ({ "cluster-config": configYaml(config) }),
+    json: () => ({ "cluster-config": configJson(lookupIn(config)) }),
+    yaml: () => ({ "cluster-config": configYaml(lookupIn(config)) }),
   };
 }

@@ -1,15 +1,16 @@
+import type { ConfigValues } from "@k8sd/api-types";
 import { parse } from "yaml";
 import { parseBoolean } from "./go-flags.ts";
 
 /** Converts the text after `key=` to a value. */
-export interface ValueType<T> {
+interface ValueType<T> {
   /** @throws Error with the reason */
   parse(text: string): T;
   /** Value of a key that is not set. */
   readonly unset: T;
 }
 
-export const flag: ValueType<boolean> = {
+const flag: ValueType<boolean> = {
   parse: (text) => {
     const value = text === "" ? false : parseBoolean(text);
     if (value === undefined) throw new Error(`${JSON.stringify(text)} is not true or false`);
@@ -19,7 +20,7 @@ export const flag: ValueType<boolean> = {
 };
 
 /** Accepts Go's formats: decimal, 0x, 0b, 0o, and octal with a leading zero. */
-export const integer: ValueType<number> = {
+const integer: ValueType<number> = {
   parse: (text) => {
     if (text === "") return 0;
     const [, sign, digits = ""] = /^([-+]?)(0x[\da-f_]+|0b[01_]+|0o?[0-7_]*|[1-9][\d_]*)$/i.exec(text) ?? [];
@@ -30,10 +31,10 @@ export const integer: ValueType<number> = {
   unset: 0,
 };
 
-export const text: ValueType<string> = { parse: (value) => value, unset: "" };
+const text: ValueType<string> = { parse: (value) => value, unset: "" };
 
 /** `[a, b]` in YAML, or `a,b c`. */
-export const list: ValueType<string[]> = {
+const list: ValueType<string[]> = {
   parse: (value) => {
     const parsed = parseYaml(value);
     if (!Array.isArray(parsed)) return words(value);
@@ -41,6 +42,14 @@ export const list: ValueType<string[]> = {
     throw new Error(`${JSON.stringify(value)} is not a list of strings`);
   },
   unset: [],
+};
+
+export const valueTypes: { readonly [Type in keyof ConfigValues]: ValueType<ConfigValues[Type]> } = {
+  boolean: flag,
+  integer,
+  string: text,
+  list,
+  annotations: { parse: parseMap, unset: {} },
 };
 
 /** `{a: b, c: "d e"}` in YAML, or `a=b,c=d`. */

@@ -1,62 +1,45 @@
-import type { ClusterConfig, ResolvedClusterConfig } from "./types.ts";
+import { configKeys, nestPaths } from "@k8sd/api-types";
+import { internalKeys, type StoredKey, storedKeys } from "./stored-keys.ts";
+import { type ClusterConfig, type ResolvedClusterConfig, sections } from "./types.ts";
 
-export const defaultPorts = { apiserver: 6443, etcd: 2379, etcdPeer: 2380, kubelet: 10_250 } as const;
-
-export const defaultLocalStoragePath = "/var/snap/k8s/common/rawfile-storage";
+export const defaultPorts = {
+  apiserver: internalKeys["apiserver.port"].default,
+  etcd: internalKeys["datastore.etcd-port"].default,
+  etcdPeer: internalKeys["datastore.etcd-peer-port"].default,
+  kubelet: 10_250,
+} as const;
 
 /** Fills in the values that the user left open. */
-export function applyDefaults(
-  config: ClusterConfig,
-  options: { readonly localStoragePath?: string } = {},
-): ResolvedClusterConfig {
-  const { network, dns, kubelet } = config;
-  const networkEnabled = network.enabled ?? false;
-  return {
-    ...config,
-    // etcd's ports are set for every datastore, because the cluster can move to etcd later.
-    datastore: {
-      type: "sqlite",
-      "etcd-port": defaultPorts.etcd,
-      "etcd-peer-port": defaultPorts.etcdPeer,
-      ...defined(config.datastore),
-    },
-    apiserver: { port: defaultPorts.apiserver, "authorization-mode": "Node,RBAC", ...defined(config.apiserver) },
-    kubelet: { "cluster-domain": "cluster.local", ...defined(kubelet) },
-    network: {
-      enabled: networkEnabled,
-      "pod-cidr": "10.1.0.0/16",
-      "service-cidr": "10.152.183.0/24",
-      "kube-proxy-enabled": !networkEnabled,
-      ...defined(network),
-    },
-    dns: {
-      enabled: dns.enabled ?? false,
-      "upstream-nameservers": dns["upstream-nameservers"]?.length ? dns["upstream-nameservers"] : ["/etc/resolv.conf"],
-    },
-    ingress: { enabled: false, "default-tls-secret": "", "enable-proxy-protocol": false, ...defined(config.ingress) },
-    "load-balancer": {
-      enabled: false,
-      cidrs: [],
-      ranges: [],
-      "l2-mode": true,
-      "l2-interfaces": [],
-      "bgp-mode": false,
-      "bgp-local-asn": 0,
-      "bgp-peer-address": "",
-      "bgp-peer-asn": 0,
-      "bgp-peer-port": 179,
-      ...defined(config["load-balancer"]),
-    },
-    gateway: { enabled: false, ...defined(config.gateway) },
-    "local-storage": {
-      enabled: false,
-      "local-path": options.localStoragePath ?? defaultLocalStoragePath,
-      "reclaim-policy": "Delete",
-      default: true,
-      ...defined(config["local-storage"]),
-    },
-    "metrics-server": { enabled: true, ...defined(config["metrics-server"]) },
-  };
+export function applyDefaults(config: ClusterConfig): ResolvedClusterConfig {
+  return resolve(config, (key) => key.default);
+}
+
+/** Fills in the values of a cluster that is being bootstrapped. They are stored, so later releases do not change them. */
+export function applyNewClusterDefaults(config: ClusterConfig): ResolvedClusterConfig {
+  return resolve(config, (key) => key.newClusterDefault ?? key.default);
+}
+
+/** Gives keys that are newer than the cluster their defaults. Unlike `applyDefaults`, it keeps an empty list as it is. */
+export function withDeclaredDefaults(config: ClusterConfig): ClusterConfig {
+  return fill(config, (key) => (key.nullable ? undefined : key.default));
+}
+
+function resolve(config: ClusterConfig, defaultOf: (key: StoredKey) => unknown): ResolvedClusterConfig {
+  const resolved = fill(config, defaultOf) as ResolvedClusterConfig;
+  const { network, dns } = resolved;
+  // Two defaults depend on more than the absence of their key.
+  network["kube-proxy-enabled"] = config.network["kube-proxy-enabled"] ?? !network.enabled;
+  if (dns["upstream-nameservers"].length === 0) {
+    dns["upstream-nameservers"] = [...configKeys["dns.upstream-nameservers"].default];
+  }
+  return resolved;
+}
+
+/** Returns new sections, which the caller may change. */
+function fill(config: ClusterConfig, defaultOf: (key: StoredKey) => unknown): ClusterConfig {
+  const defaults = structuredClone(nestPaths(storedKeys.map(([path, key]) => [path, defaultOf(key)])));
+  const filled = sections.map((name) => [name, { ...(defaults[name] as object), ...defined(config[name] ?? {}) }]);
+  return { ...config, ...Object.fromEntries(filled) };
 }
 
 type Defined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };

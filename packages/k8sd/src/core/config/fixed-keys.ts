@@ -1,7 +1,8 @@
+import { allConfigKeys } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import type { ClusterConfig } from "./types.ts";
+import { storedPath } from "./stored-keys.ts";
+import type { ClusterConfig, Section } from "./types.ts";
 
-export type Section = Exclude<keyof ClusterConfig, "annotations">;
 type Leaf = { readonly [S in Section]: `${S}.${keyof ClusterConfig[S] & string}` }[Section];
 export type Change = { readonly old: ClusterConfig; readonly next: ClusterConfig };
 
@@ -41,8 +42,9 @@ export function refuseFixedKey(key: string, change: Change, isList: boolean): vo
   if (rule?.[1](change)) throw cannotChange(rule[0], key, isList);
 }
 
+/** The names by which users know the stored keys. */
 const userKeys: Readonly<Record<string, string>> = {
-  "kubelet.cluster-dns": "dns.service-ip",
+  ...Object.fromEntries(allConfigKeys.map((key) => [storedPath(key), key.path])),
   "network.pod-cidr": "pod-cidr",
   "network.service-cidr": "service-cidr",
   "apiserver.port": "secure-port",

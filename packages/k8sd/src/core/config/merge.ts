@@ -1,15 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
 import { withDnsAddress } from "./dns-address.ts";
-import { type Change, refuseFixedKey, type Section } from "./fixed-keys.ts";
+import { type Change, refuseFixedKey } from "./fixed-keys.ts";
 import { throwProblems } from "./problems.ts";
-import { type ClusterConfig, clusterConfig } from "./types.ts";
+import { type ClusterConfig, type Section, sections, withAllSections } from "./types.ts";
 import { problemsOf } from "./validate.ts";
 
-/** The order in which changes are checked. The first change that is not allowed becomes the error. */
-const sections = Object.keys(clusterConfig.shape).filter((key): key is Section => key !== "annotations");
-
-/** Merges a change into the stored configuration: values one by one, lists as a whole, annotations by key. */
-export function mergeClusterConfig(old: ClusterConfig, next: ClusterConfig): ClusterConfig {
+/**
+ * Merges a change into the stored configuration: values one by one, lists as a whole, annotations by key. The first change that
+ * is not allowed, in the order of the sections, becomes the error.
+ */
+export function mergeClusterConfig(old: ClusterConfig, change: ClusterConfig): ClusterConfig {
+  // The journal may hold the change of an earlier release.
+  const next = withAllSections(change);
   const merged = Object.fromEntries(sections.map((section) => [section, mergeSection(section, { old, next })]));
   // Keeps sections that a newer version of k8sd has stored.
   const { annotations: known, ...rest } = old;

@@ -1,9 +1,17 @@
-import type { GetClusterConfigResponse, UserFacingClusterConfig, UserFacingDatastoreConfig } from "@k8sd/api-types";
+import {
+  allConfigKeys,
+  type GetClusterConfigResponse,
+  nestPaths,
+  type UserFacingClusterConfig,
+  type UserFacingDatastoreConfig,
+  valueAt,
+} from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { parseCidr, parseIp } from "@k8sd/lib/ip.ts";
-import { defined } from "./defaults.ts";
+import { defined, withDeclaredDefaults } from "./defaults.ts";
 import { type Problem, problem, throwProblems } from "./problems.ts";
-import { type ClusterConfig, emptyClusterConfig } from "./types.ts";
+import { storedKeys, storedPath } from "./stored-keys.ts";
+import type { ClusterConfig } from "./types.ts";
 
 type LoadBalancer = ClusterConfig["load-balancer"];
 type Range = NonNullable<LoadBalancer["ranges"]>[number];
@@ -27,78 +35,37 @@ export function userFacingProblems(user: UserFacingClusterConfig): readonly Prob
 
 /** Converts without checking the values. */
 export function storedForm(user: UserFacingClusterConfig): ClusterConfig {
-  const { dns = {}, network = {}, "load-balancer": loadBalancer = {} } = user;
-  const { "cluster-domain": clusterDomain, "service-ip": clusterDns, ...dnsRest } = dns;
-  const { cidrs, ...loadBalancerRest } = loadBalancer;
-  return {
-    ...emptyClusterConfig(),
-    kubelet: defined({
-      "cloud-provider": user["cloud-provider"],
-      "cluster-dns": clusterDns,
-      "cluster-domain": clusterDomain,
-    }),
-    network: defined({ ...network, "kube-proxy-enabled": network["kube-proxy-enabled"] ?? undefined }),
-    dns: dnsRest,
-    ingress: user.ingress ?? {},
-    "load-balancer": { ...loadBalancerRest, ...(cidrs === undefined ? {} : splitCidrs(cidrs)) },
-    gateway: user.gateway ?? {},
-    "local-storage": user["local-storage"] ?? {},
-    "metrics-server": user["metrics-server"] ?? {},
-    ...(user.annotations === undefined ? {} : { annotations: user.annotations }),
-  };
+  const given = new Map(allConfigKeys.map((key) => [storedPath(key), valueAt(user, key.path) ?? undefined]));
+  const stored = nestPaths(storedKeys.map(([path]) => [path, given.get(path)])) as ClusterConfig;
+  const { cidrs } = stored["load-balancer"];
+  return cidrs === undefined
+    ? stored
+    : { ...stored, "load-balancer": { ...stored["load-balancer"], ...splitCidrs(cidrs) } };
 }
 
 /** Contains all sections, with keys in the contract's order, because it is also the order of the output. */
 export function toUserFacing(config: ClusterConfig): UserFacingClusterConfig {
-  const { network, dns, kubelet, ingress, "load-balancer": lb, "local-storage": storage } = config;
-  return {
-    network: {
-      ...defined({ enabled: network.enabled }),
-      "kube-proxy-enabled": network["kube-proxy-enabled"] ?? null,
-      ...defined({ encryption: network.encryption }),
-    },
-    dns: defined({
-      enabled: dns.enabled,
-      "cluster-domain": kubelet["cluster-domain"],
-      "service-ip": kubelet["cluster-dns"],
-      "upstream-nameservers": dns["upstream-nameservers"],
-    }),
-    ingress: defined({
-      enabled: ingress.enabled,
-      "default-tls-secret": ingress["default-tls-secret"],
-      "enable-proxy-protocol": ingress["enable-proxy-protocol"],
-    }),
-    "load-balancer": defined({
-      enabled: lb.enabled,
-      cidrs: loadBalancerCidrs(lb),
-      "l2-mode": lb["l2-mode"],
-      "l2-interfaces": lb["l2-interfaces"],
-      "bgp-mode": lb["bgp-mode"],
-      "bgp-local-asn": lb["bgp-local-asn"],
-      "bgp-peer-address": lb["bgp-peer-address"],
-      "bgp-peer-asn": lb["bgp-peer-asn"],
-      "bgp-peer-port": lb["bgp-peer-port"],
-    }),
-    "local-storage": defined({
-      enabled: storage.enabled,
-      "local-path": storage["local-path"],
-      "reclaim-policy": storage["reclaim-policy"],
-      default: storage.default,
-    }),
-    gateway: defined({ enabled: config.gateway.enabled }),
-    "metrics-server": defined({ enabled: config["metrics-server"].enabled }),
-    ...defined({
-      "cloud-provider": kubelet["cloud-provider"],
-      annotations: Object.keys(config.annotations ?? {}).length === 0 ? undefined : config.annotations,
-    }),
+  const { "load-balancer": loadBalancer, annotations = {} } = config;
+  const shown: ClusterConfig = {
+    ...config,
+    "load-balancer": { ...loadBalancer, cidrs: loadBalancerCidrs(loadBalancer) },
+    annotations: Object.keys(annotations).length === 0 ? undefined : annotations,
   };
+  return nestPaths(
+    allConfigKeys.map((key) => [key.path, valueAt(shown, storedPath(key)) ?? (key.nullable ? null : undefined)]),
+  );
+}
+
+/** The configuration of a cluster as its users see it. */
+export function effectiveConfig(config: ClusterConfig): UserFacingClusterConfig {
+  return toUserFacing(withDeclaredDefaults(config));
 }
 
 /** The response of GET /1.0/k8sd/cluster/config. */
 export function toConfigResponse(config: ClusterConfig): GetClusterConfigResponse {
   const { "pod-cidr": podCidr, "service-cidr": serviceCidr } = config.network;
   return {
-    status: toUserFacing(config),
+    status: effectiveConfig(config),
     datastore: toUserFacingDatastore(config.datastore),
     ...defined({ "pod-cidr": podCidr, "service-cidr": serviceCidr }),
   };

@@ -13,7 +13,7 @@ import type { z } from "zod";
 import { suppliedProblems } from "../pki/check.ts";
 import { annotationWarnings } from "./annotations.ts";
 import { usesOwnDatastore } from "./datastore-servers.ts";
-import { applyDefaults } from "./defaults.ts";
+import { applyNewClusterDefaults } from "./defaults.ts";
 import { joinProblems, splitBootstrap } from "./from-bootstrap.ts";
 import type { Problem } from "./problems.ts";
 import { keysOf, type Parsed, parse, parseText, readDocument } from "./read-document.ts";
@@ -112,7 +112,7 @@ interface Rules<T> {
   warnings?(config: T): readonly Problem[];
 }
 
-function define<T>(schema: z.ZodObject & z.ZodType<T>, rules: Rules<T>): DocumentType<T> {
+function define<T>(schema: z.ZodType<T> & Pick<z.ZodObject, "shape">, rules: Rules<T>): DocumentType<T> {
   const { section = "", partial = false, problems, warnings = () => [] } = rules;
   return {
     keys: new Set(Object.keys(schema.shape).map((key) => key.toLowerCase())),
@@ -147,7 +147,7 @@ function byPlace({ at: a }: Problem, { at: b }: Problem): number {
 
 function bootstrapProblems(config: BootstrapConfig): readonly Problem[] {
   const { cluster, problems } = splitBootstrap(config);
-  return [...problems, ...problemsOf(applyDefaults(cluster)), ...certificateProblems(config, "bootstrap")];
+  return [...problems, ...problemsOf(applyNewClusterDefaults(cluster)), ...certificateProblems(config, "bootstrap")];
 }
 
 /** A part is valid if some cluster fits it, so missing keys that other keys depend on get suitable values. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import type { ClusterConfig } from "../config/types.ts";
+import { type ClusterConfig, withAllSections } from "../config/types.ts";
 import { configKey } from "./records.ts";
 import { type LedgerStore, type Stored, untilSwapped, type Write } from "./store.ts";
 
@@ -30,9 +30,10 @@ export async function changeConfig(store: LedgerStore, { id, next }: ConfigChang
       throw new AppError("not-found", "cannot change the configuration: no cluster is recorded");
     const made = changes?.value ?? [];
     if (made.includes(id)) return true;
-    const value = next(config.value, (other) => made.includes(other));
+    const current = withAllSections(config.value);
+    const value = next(current, (other) => made.includes(other));
     const writes: readonly Write[] = [
-      ...(isDeepStrictEqual(value, config.value) ? [] : [{ key: configKey, value }]),
+      ...(isDeepStrictEqual(value, current) ? [] : [{ key: configKey, value }]),
       { key: madeKey, value: [...made, id].slice(-kept) },
     ];
     const guards = [

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import type { ClusterConfig } from "../config/types.ts";
+import { type ClusterConfig, withAllSections } from "../config/types.ts";
 import { type ConfigChange, changeConfig } from "./change-config.ts";
 import { refuseLastControlPlane, remainingControlPlane } from "./last-control-plane.ts";
 import {
@@ -86,6 +86,11 @@ export function createLedger(datastore: Datastore): Ledger {
     return { guards: [{ key, seen }], writes: [{ key, value: withoutHold(seen.value, id) }] };
   }
 
+  async function storedConfig(signal: AbortSignal): Promise<Stored<ClusterConfig> | undefined> {
+    const stored = await store.read<ClusterConfig>(configKey, signal);
+    return stored && { ...stored, value: withAllSections(stored.value) };
+  }
+
   return {
     found: async ({ cluster, member: founder, config }, signal) => {
       const record: StoredMember = {
@@ -119,9 +124,9 @@ export function createLedger(datastore: Datastore): Ledger {
       );
     },
     cluster: async (signal) => (await store.read<ClusterRecord>(clusterKey, signal))?.value,
-    config: async (signal) => (await store.read<ClusterConfig>(configKey, signal))?.value,
+    config: async (signal) => (await storedConfig(signal))?.value,
     changeConfig: (change, signal) => changeConfig(store, change, signal),
-    storedConfig: (signal) => store.read<ClusterConfig>(configKey, signal),
+    storedConfig,
     members: async (signal) => (await store.list<StoredMember>(membersPrefix, signal)).map(memberOf),
     member,
     memberNamed: async (name, signal) => {

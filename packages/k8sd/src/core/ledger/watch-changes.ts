@@ -1,7 +1,7 @@
 import type { Datastore, KeyValue, Revision, WatchEvent } from "@k8sd/datastore/client/datastore.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
-import type { ClusterConfig } from "../config/types.ts";
+import { type ClusterConfig, withAllSections } from "../config/types.ts";
 import { type ClusterRecord, clusterKey, configKey, type MemberRecord, membersPrefix } from "./records.ts";
 import { type Stored, storedOf } from "./store.ts";
 
@@ -86,10 +86,11 @@ function changeOf(events: readonly WatchEvent[], revision: Revision): LedgerChan
 function contentOf(kvs: readonly KeyValue[]): Pick<LedgerChange, "cluster" | "config" | "members"> {
   const at = (key: string) => kvs.find((kv) => keyText(kv.key) === key);
   const cluster = at(clusterKey);
-  const config = at(configKey);
+  const configKv = at(configKey);
+  const config = configKv && storedOf<ClusterConfig>(configKv);
   return {
     ...(cluster === undefined ? {} : { cluster: storedOf<ClusterRecord>(cluster).value }),
-    ...(config === undefined ? {} : { config: storedOf<ClusterConfig>(config) }),
+    ...(config === undefined ? {} : { config: { ...config, value: withAllSections(config.value) } }),
     members: kvs.filter((kv) => keyText(kv.key).startsWith(membersPrefix)).map(toMember),
   };
 }

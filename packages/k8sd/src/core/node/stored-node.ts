@@ -1,10 +1,12 @@
 import type { NodeSpec } from "../components/component.ts";
+import { withAllSections } from "../config/types.ts";
 import type { StoredForm } from "../operations/plan.ts";
 import type { LocalNode, NodeRecord } from "./record.ts";
 import { describeNode, type NodeFacts } from "./spec.ts";
 
 export function readNodeRecord(stored: unknown): NodeRecord {
-  return isComputedForm(stored) ? fromComputedForm(stored) : (stored as NodeRecord);
+  const record = isComputedForm(stored) ? fromComputedForm(stored) : (stored as NodeRecord);
+  return { ...record, config: withAllSections(record.config) };
 }
 
 /** Stores a node without its spec, which is computed for the current machine when the node is read. */

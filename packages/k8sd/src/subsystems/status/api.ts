@@ -1,7 +1,7 @@
 import type { ClusterStatus, LocalNodeStatus, NodeStatus } from "@k8sd/api-types";
 import { createShared } from "@k8sd/lib/shared.ts";
 import type { DatastoreSpec } from "../../core/components/component.ts";
-import { toUserFacing } from "../../core/config/user-facing.ts";
+import { effectiveConfig } from "../../core/config/user-facing.ts";
 import type { Host } from "../../core/host/host.ts";
 import { readBootId } from "../../core/host/processes.ts";
 import type { ServiceManager, ServiceStatus } from "../../core/host/services/service-manager.ts";
@@ -128,7 +128,7 @@ export function createStatusApi(deps: StatusDeps) {
       return {
         ...(ready ? { ready: true as const } : {}),
         members: memberStatuses(self, withoutVote),
-        config: toUserFacing(input.config),
+        config: effectiveConfig(input.config),
         datastore: {
           type: engineName(self.node),
           ...(isWorker ? {} : externalServers(datastore)),

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { BootstrapConfig } from "@k8sd/api-types";
 import { enabledComponents } from "../../../core/components/all-components.ts";
 import { choiceNotes, nodeIps, parseAddress } from "../../../core/config/choose-node-address.ts";
-import { applyDefaults } from "../../../core/config/defaults.ts";
+import { applyNewClusterDefaults } from "../../../core/config/defaults.ts";
 import { withDnsAddress } from "../../../core/config/dns-address.ts";
 import { rangeConflicts, withFreeRanges } from "../../../core/config/free-ranges.ts";
 import { fromBootstrap } from "../../../core/config/from-bootstrap.ts";
@@ -45,7 +45,7 @@ export function prepareBootstrap(
   const address = parseAddress(order.address, interfaces);
   const addresses = nodeIps(address.ip, interfaces);
   const free = withFreeRanges(parsed.cluster, address.ip, network.inUse);
-  const config = withDnsAddress(applyDefaults(free.config));
+  const config = withDnsAddress(applyNewClusterDefaults(free.config));
   validate(config, { nodeIps: addresses });
   const conflicts = rangeConflicts(
     config,

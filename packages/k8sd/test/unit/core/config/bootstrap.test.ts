@@ -1,10 +1,11 @@
-import { type BootstrapConfig, bootstrapConfig } from "@k8sd/api-types";
+import { type BootstrapConfig, bootstrapConfig, featureNames } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { describe, expect, test } from "vitest";
-import { applyDefaults } from "../../../../src/core/config/defaults.ts";
+import { applyDefaults, applyNewClusterDefaults } from "../../../../src/core/config/defaults.ts";
 import { fromBootstrap } from "../../../../src/core/config/from-bootstrap.ts";
 import { clusterConfig } from "../../../../src/core/config/types.ts";
 import { fromUserFacing, toConfigResponse, toUserFacing } from "../../../../src/core/config/user-facing.ts";
+import { problemsOf } from "../../../../src/core/config/validate.ts";
 
 const error = (config: BootstrapConfig): AppError => {
   try {
@@ -73,41 +74,24 @@ describe("datastore", () => {
 });
 
 describe("defaults", () => {
-  test("apply to an empty configuration", () => {
-    expect(applyDefaults(fromBootstrap({}).cluster)).toEqual({
-      certificates: {},
-      datastore: { type: "sqlite", "etcd-port": 2379, "etcd-peer-port": 2380 },
-      apiserver: { port: 6443, "authorization-mode": "Node,RBAC" },
-      kubelet: { "cluster-domain": "cluster.local" },
-      network: {
-        enabled: false,
-        "pod-cidr": "10.1.0.0/16",
-        "service-cidr": "10.152.183.0/24",
-        "kube-proxy-enabled": true,
-      },
-      dns: { enabled: false, "upstream-nameservers": ["/etc/resolv.conf"] },
-      ingress: { enabled: false, "default-tls-secret": "", "enable-proxy-protocol": false },
-      "load-balancer": {
-        enabled: false,
-        cidrs: [],
-        ranges: [],
-        "l2-mode": true,
-        "l2-interfaces": [],
-        "bgp-mode": false,
-        "bgp-local-asn": 0,
-        "bgp-peer-address": "",
-        "bgp-peer-asn": 0,
-        "bgp-peer-port": 179,
-      },
-      gateway: { enabled: false },
-      "local-storage": {
-        enabled: false,
-        "local-path": "/var/snap/k8s/common/rawfile-storage",
-        "reclaim-policy": "Delete",
-        default: true,
-      },
-      "metrics-server": { enabled: true },
-    });
+  test("are valid", () => {
+    expect(problemsOf(applyNewClusterDefaults(fromBootstrap({}).cluster))).toEqual([]);
+  });
+
+  test("let every feature start without further keys", () => {
+    const enabled = Object.fromEntries(featureNames.map((name) => [name, { enabled: true }]));
+    expect(problemsOf(applyNewClusterDefaults(fromBootstrap({ "cluster-config": enabled }).cluster))).toEqual([]);
+  });
+
+  test("give the same cluster when the user writes them into the file", () => {
+    const resolved = applyNewClusterDefaults(fromBootstrap({}).cluster);
+    const file = bootstrapConfig.parse({ "cluster-config": toUserFacing(resolved) });
+    expect(applyNewClusterDefaults(fromBootstrap(file).cluster)).toEqual(resolved);
+  });
+
+  test("are not shared between configurations", () => {
+    applyDefaults(fromBootstrap({}).cluster)["load-balancer"].cidrs.push("10.0.0.0/24");
+    expect(applyDefaults(fromBootstrap({}).cluster)["load-balancer"].cidrs).toEqual([]);
   });
 
   test("keep the user's values", () => {

@@ -1,0 +1,151 @@
+/** The value of each type of key. */
+export interface ConfigValues {
+  boolean: boolean;
+  integer: number;
+  string: string;
+  list: string[];
+  annotations: Record<string, string>;
+}
+
+type Literal<T> = T extends readonly (infer Item)[] ? readonly Item[] : T;
+
+interface Declaration<Type extends keyof ConfigValues> {
+  readonly type: Type;
+  /** Applies while the key is unset, also in clusters that are older than the key. */
+  readonly default?: Literal<ConfigValues[Type]>;
+  /** Replaces `default` at a bootstrap, for a behaviour that an upgrade must not switch on. */
+  readonly newClusterDefault?: Literal<ConfigValues[Type]>;
+  /**
+   * Its place in the stored configuration, if that differs from its name. A key without a section needs one, because every
+   * release merges and reverts the stored configuration by section.
+   */
+  readonly stored?: `${string}.${string}`;
+  /** Responses have null while the key is unset, instead of omitting it. */
+  readonly nullable?: true;
+  /** `k8s get` does not show it. */
+  readonly hidden?: true;
+  /** Its row in docs/reference/configuration.md. */
+  readonly meaning: string;
+}
+
+export type ConfigKeyDeclaration = { [Type in keyof ConfigValues]: Declaration<Type> }[keyof ConfigValues];
+
+/**
+ * The keys of the cluster's configuration as `section.name` or `name`, in the order of output. The schemas, the stored form,
+ * the defaults, `k8s set`, `k8s get` and the reference derive from this table. It is plain data, because the CLI must start
+ * without zod.
+ */
+export const configKeys = {
+  "network.enabled": { type: "boolean", default: false, meaning: "connect the Pods with the built-in network" },
+  "network.kube-proxy-enabled": {
+    type: "boolean",
+    default: true,
+    nullable: true,
+    meaning: "run kube-proxy without the built-in network; leave this key out while `network.enabled` is true",
+  },
+  "network.encryption": {
+    type: "string",
+    meaning: "`wireguard`: [encrypt](../network.md#encryption) packets between the Pods of different nodes",
+  },
+
+  "dns.enabled": { type: "boolean", default: false, meaning: "run [CoreDNS](../features.md#dns)" },
+  "dns.cluster-domain": {
+    type: "string",
+    default: "cluster.local",
+    stored: "kubelet.cluster-domain",
+    meaning:
+      "domain of Services, for kubelet and certificates; a later change breaks [name resolution](../features.md#dns) in running Pods",
+  },
+  "dns.service-ip": {
+    type: "string",
+    stored: "kubelet.cluster-dns",
+    meaning:
+      "address of the DNS server that kubelet gives to Pods, by default the tenth of `service-cidr`; fixed while `dns.enabled` is true",
+  },
+  "dns.upstream-nameservers": {
+    type: "list",
+    default: ["/etc/resolv.conf"],
+    meaning:
+      "name servers that [CoreDNS](../features.md#dns) asks, and those of Pods on nodes that have [none of their own](../network.md#name-servers-of-pods)",
+  },
+
+  "ingress.enabled": {
+    type: "boolean",
+    default: false,
+    meaning: "pass HTTP from outside to Services by [`Ingress` objects](../features.md#ingress-and-gateway)",
+  },
+  "ingress.default-tls-secret": {
+    type: "string",
+    default: "",
+    meaning: "TLS Secret in `kube-system` for hosts without a certificate of their own",
+  },
+  "ingress.enable-proxy-protocol": {
+    type: "boolean",
+    default: false,
+    meaning: "take the visitor's address from the proxy protocol of a load balancer",
+  },
+
+  "load-balancer.enabled": {
+    type: "boolean",
+    default: false,
+    meaning: "give Services of type LoadBalancer [an address](../features.md#load-balancer)",
+  },
+  "load-balancer.cidrs": {
+    type: "list",
+    default: [],
+    meaning: "the addresses: CIDRs, or ranges such as `10.0.0.10-10.0.0.20`",
+  },
+  "load-balancer.l2-mode": {
+    type: "boolean",
+    default: true,
+    meaning: "a node answers for each address in the network of the nodes",
+  },
+  "load-balancer.l2-interfaces": { type: "list", default: [], meaning: "the interfaces that answer; all if empty" },
+  "load-balancer.bgp-mode": {
+    type: "boolean",
+    default: false,
+    meaning: "the nodes tell a router of the addresses; needs the three keys below",
+  },
+  "load-balancer.bgp-local-asn": { type: "integer", default: 0, meaning: "AS number of the nodes" },
+  "load-balancer.bgp-peer-address": { type: "string", default: "", meaning: "IPv4 address of the router" },
+  "load-balancer.bgp-peer-asn": { type: "integer", default: 0, meaning: "AS number of the router" },
+  "load-balancer.bgp-peer-port": { type: "integer", default: 179, meaning: "port of the router, up to 16384" },
+
+  "local-storage.enabled": {
+    type: "boolean",
+    default: false,
+    meaning: "provide [volumes on the nodes' disks](../features.md#local-storage)",
+  },
+  "local-storage.local-path": {
+    type: "string",
+    default: "/var/snap/k8s/common/rawfile-storage",
+    meaning: "directory of the volumes on each node; fixed while `local-storage.enabled` is true",
+  },
+  "local-storage.reclaim-policy": {
+    type: "string",
+    default: "Delete",
+    meaning: "`Delete` or `Retain`; fixed while `local-storage.enabled` is true",
+  },
+  "local-storage.default": { type: "boolean", default: true, meaning: "use them for claims without a StorageClass" },
+
+  "gateway.enabled": {
+    type: "boolean",
+    default: false,
+    meaning: "pass HTTP from outside to Services by [objects of the Gateway API](../features.md#ingress-and-gateway)",
+  },
+
+  "metrics-server.enabled": {
+    type: "boolean",
+    default: true,
+    hidden: true,
+    meaning: "serve `kubectl top` and autoscalers",
+  },
+
+  "cloud-provider": {
+    type: "string",
+    stored: "kubelet.cloud-provider",
+    hidden: true,
+    meaning: "`external` for a cloud controller manager; passed to Kubernetes",
+  },
+  annotations: { type: "annotations", hidden: true, meaning: "see [Annotations](#annotations)" },
+} as const satisfies Readonly<Record<string, ConfigKeyDeclaration>>;
