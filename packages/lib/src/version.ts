@@ -6,6 +6,9 @@ export interface Version {
   readonly pre: string;
 }
 
+/** Kubernetes supports kubelets that are up to this many minor versions older than the API server. */
+export const maxKubeletLag = 3;
+
 const pattern = /^v?(\d{1,6})\.(\d{1,6})\.(\d{1,6})(?:-([\w.-]+))?(?:\+.*)?$/;
 
 /** Reads `v1.26.5`, `1.27.0-rc.1` and `1.26.5+build`, the forms in which programs print their versions. */

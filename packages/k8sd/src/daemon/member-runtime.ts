@@ -3,47 +3,47 @@ import type { RequestListener } from "node:http";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
-import { listenTls, type TlsListener } from "../core/http/listeners.ts";
-import { type Connections, createConnections } from "../core/node/connections.ts";
+import type { Core } from "../core/core.ts";
+import type { Paths } from "../core/host/paths.ts";
+import type { TlsListener } from "../core/http/listeners.ts";
+import { listenTls } from "../core/http/listeners.ts";
+import { createKubeClient } from "../core/kube/kube-client.ts";
+import { readKubeconfig } from "../core/kube/kubeconfig.ts";
+import { afterApiServer } from "../core/node/after-api-server.ts";
+import type { Connections } from "../core/node/connections.ts";
+import { createConnections } from "../core/node/connections.ts";
 import type { MemberRuntime } from "../core/node/context.ts";
-import { type Controller, runController } from "../core/operations/controller.ts";
-import { type ControllerDeps, createMemberControllers } from "./member-controllers.ts";
+import type { LocalNode } from "../core/node/record.ts";
+import type { Controller } from "../core/operations/controller.ts";
+import { runController } from "../core/operations/controller.ts";
+import type { Member } from "../core/subsystem.ts";
+import type { NamedSubsystem } from "./subsystems.ts";
 
-export interface MemberOptions {
+export interface MemberParts {
+  readonly subsystems: readonly NamedSubsystem[];
+  /** Serves the API to other nodes. */
+  readonly handler: RequestListener;
   readonly drainTimeoutMs: number;
 }
 
-export interface MemberDeps extends ControllerDeps {
-  readonly handler: RequestListener;
+export interface RunningMember extends MemberRuntime, AsyncDisposable {
+  connections(): Connections;
 }
 
 const listenerPeriodMs = 60_000;
-
-export interface RunningMember extends MemberRuntime, AsyncDisposable {
-  connections(): Connections;
-  /** Uses the node's new certificates. */
-  renewConnections(): void;
-}
 
 /**
  *   closed ──open──► listening ──resume──► running ──dispose──► closed
  *      ▲                 │ close  ▲            │
  *      └─────────────────┘        └───pause────┘
  */
-export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): RunningMember {
-  const { host, log, mesh } = deps;
-  let listener: TlsListener | undefined;
+export function createMemberRuntime(core: Core, parts: MemberParts): RunningMember {
+  const { open, close } = createListener(core, parts);
   let running:
     | { readonly stop: AbortController; readonly ended: Promise<unknown>; readonly connections: Connections }
     | undefined;
   /** True after a pause until the next resume or the end. */
   let paused = false;
-
-  async function close(): Promise<void> {
-    const open = listener;
-    listener = undefined;
-    await open?.close(options.drainTimeoutMs);
-  }
 
   async function pause(): Promise<void> {
     const pausing = running;
@@ -54,26 +54,9 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
     if (pausing !== undefined) paused = true;
   }
 
-  async function open(address: string): Promise<void> {
-    if (listener !== undefined) return;
-    const target = splitHostPort(address);
-    if (target === undefined) throw new AppError("internal", `cannot listen on ${address}: it is not ip:port`);
-    const { clusterCert, clusterKey, serverCert, serverKey } = host.paths;
-    // Tokens pin the cluster's certificate, which only control planes have. Workers use a certificate of their own.
-    const hasCluster = await exists(clusterKey);
-    const [cert, key] = await Promise.all(
-      (hasCluster ? [clusterCert, clusterKey] : [serverCert, serverKey]).map((path) => readFile(path, "utf8")),
-    );
-    listener = await listenTls({ ...target, cert: cert ?? "", key: key ?? "" }, deps.handler);
-    log.info({ address }, "Listening");
-  }
-
-  /**
-   * Opens the listener with retries, so that a port in use at the start does not keep the daemon from answering on its
-   * socket.
-   */
-  const keepOpen = (address: string): Controller => ({
-    name: "listener",
+  /** Retries, so that a port in use at the start does not keep the daemon from responding on its socket. */
+  const keepListening = (address: string): Controller => ({
+    name: "keep-listening",
     reconcile: async () => {
       await open(address);
       return listenerPeriodMs;
@@ -85,16 +68,20 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
     close,
     pause,
     resume: () => {
-      const input = deps.identity.read()?.node;
-      if (running !== undefined || input === undefined || deps.original() !== undefined) return;
+      const node = core.active()?.node;
+      if (running !== undefined || node === undefined) return;
       const stop = new AbortController();
-      const connections = createConnections(input.spec, deps.peers);
-      const controllers = [keepOpen(input.spec.k8sdAddress), ...createMemberControllers(input, connections, deps)];
+      const connections = createConnections(node.spec, core.peers);
+      const member = describeMember(node, connections, core.paths);
+      const controllers = parts.subsystems.flatMap(({ memberControllers, log }) =>
+        (memberControllers?.(member) ?? []).flatMap((controller) => (controller ? [{ controller, log }] : [])),
+      );
       const { promise: ended, resolve } = Promise.withResolvers<unknown>();
       // Controllers use the connections as soon as they run.
       running = { stop, ended, connections };
-      const runs = controllers.map((each) => runController(each, log.child({ module: "reconcile" }), stop.signal));
-      resolve(Promise.all([mesh.run(input, stop.signal), ...runs]));
+      const listening = runController(keepListening(node.spec.k8sdAddress), core.log, stop.signal);
+      const runs = controllers.map(({ controller, log }) => runController(controller, log, stop.signal));
+      resolve(Promise.all([core.mesh.run(node, stop.signal), listening, ...runs]));
     },
     connections: () => {
       if (running !== undefined) return running.connections;
@@ -105,6 +92,57 @@ export function createMemberRuntime(options: MemberOptions, deps: MemberDeps): R
     [Symbol.asyncDispose]: async () => {
       await pause();
       await close();
+    },
+  };
+}
+
+function describeMember(node: LocalNode, { datastore, kube }: Connections, paths: Paths): Member {
+  const { role } = node.spec;
+  const isControlPlane = role === "control-plane";
+  const hasApiServer = isControlPlane && node.kubernetes;
+  return {
+    node,
+    role,
+    isControlPlane,
+    hasApiServer,
+    datastore,
+    kube,
+    kubeAs: (component) => async () => {
+      const path = paths.kubeconfig[component];
+      const content = await readKubeconfig(path);
+      if (content !== undefined) return createKubeClient(content);
+      throw new AppError("unavailable", `cannot connect to Kubernetes: ${path} or its certificate is missing`);
+    },
+    afterApiServer: hasApiServer
+      ? afterApiServer(async (signal) => (await kube()).raw("/readyz", { signal }))
+      : (controller) => controller,
+  };
+}
+
+/** The TLS listener for other nodes. */
+function createListener(
+  { paths, log }: Core,
+  { handler, drainTimeoutMs }: MemberParts,
+): Pick<MemberRuntime, "open" | "close"> {
+  let listener: TlsListener | undefined;
+  return {
+    async open(address) {
+      if (listener !== undefined) return;
+      const target = splitHostPort(address);
+      if (target === undefined) throw new AppError("internal", `cannot listen on ${address}: it is not ip:port`);
+      const { clusterCert, clusterKey, serverCert, serverKey } = paths;
+      // Tokens pin the cluster's certificate, which only control planes have. Workers use a certificate of their own.
+      const hasCluster = await exists(clusterKey);
+      const [cert, key] = await Promise.all(
+        (hasCluster ? [clusterCert, clusterKey] : [serverCert, serverKey]).map((path) => readFile(path, "utf8")),
+      );
+      listener = await listenTls({ ...target, cert: cert ?? "", key: key ?? "" }, handler);
+      log.info({ address }, "Listening");
+    },
+    async close() {
+      const open = listener;
+      listener = undefined;
+      await open?.close(drainTimeoutMs);
     },
   };
 }

@@ -1,47 +1,72 @@
-import type { Endpoint } from "../core/http/endpoint.ts";
-import { address } from "../subsystems/address/routes.ts";
-import { agentApi } from "../subsystems/agent-api/routes.ts";
-import { capi } from "../subsystems/auth/capi-routes.ts";
-import { authTokens } from "../subsystems/auth/token-routes.ts";
-import { nodeAccess } from "../subsystems/auth/webhook-routes.ts";
-import { snapshots } from "../subsystems/backup/routes.ts";
-import { certificates } from "../subsystems/certificates/routes.ts";
-import { clusterConfig } from "../subsystems/configuration/routes.ts";
-import { datastore } from "../subsystems/datastore/routes.ts";
-import { images } from "../subsystems/images/routes.ts";
-import { cluster } from "../subsystems/membership/routes/bootstrap.ts";
-import { joinTokens } from "../subsystems/membership/routes/join-tokens.ts";
-import { members } from "../subsystems/membership/routes/members.ts";
-import { recovery } from "../subsystems/recovery/routes.ts";
-import { mesh } from "../subsystems/status/mesh-routes.ts";
-import { node } from "../subsystems/status/routes.ts";
-import { upgrade } from "../subsystems/upgrade/routes.ts";
-import { snap } from "../subsystems/upgrade/snap-routes.ts";
-import { audit } from "./routes/audit.ts";
-import { core } from "./routes/core.ts";
-import { operations } from "./routes/operations.ts";
+import type { Logger } from "pino";
+import type { Core } from "../core/core.ts";
+import type { OperationsApi } from "../core/operations/api.ts";
+import { createOperationsApi } from "../core/operations/api.ts";
+import type { Subsystem } from "../core/subsystem.ts";
+import { createAddress } from "../subsystems/address/address.ts";
+import { createAgentApi } from "../subsystems/agent-api/agent-api.ts";
+import type { AuthApi } from "../subsystems/auth/api.ts";
+import { createAuth } from "../subsystems/auth/auth.ts";
+import { createBackup } from "../subsystems/backup/backup.ts";
+import { createCertificates } from "../subsystems/certificates/certificates.ts";
+import { createConfiguration } from "../subsystems/configuration/configuration.ts";
+import { createDatastore } from "../subsystems/datastore/datastore.ts";
+import { createFeatures } from "../subsystems/features/features.ts";
+import { createImages } from "../subsystems/images/images.ts";
+import { createMembership } from "../subsystems/membership/membership.ts";
+import { createNetwork } from "../subsystems/network/network.ts";
+import { createRecovery } from "../subsystems/recovery/recovery.ts";
+import { createRepair } from "../subsystems/repair/repair.ts";
+import { createStatus } from "../subsystems/status/status.ts";
+import { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
+import type { DaemonOptions } from "./options.ts";
 
-/** A handler for each endpoint of the table. */
-export const routes: readonly Endpoint[] = [
-  ...core,
-  ...cluster,
-  ...node,
-  ...clusterConfig,
-  ...authTokens,
-  ...nodeAccess,
-  ...capi,
-  ...joinTokens,
-  ...members,
-  ...mesh,
-  ...address,
-  ...certificates,
-  ...recovery,
-  ...datastore,
-  ...snapshots,
-  ...upgrade,
-  ...images,
-  ...operations,
-  ...audit,
-  ...agentApi,
-  ...snap,
-];
+/** A subsystem with the log that has its name. */
+export type NamedSubsystem = Subsystem & { readonly log: Logger };
+
+export interface Subsystems {
+  /** In the order in which they may use each other. */
+  readonly all: readonly NamedSubsystem[];
+  readonly auth: AuthApi;
+  readonly operations: OperationsApi;
+}
+
+/** Creates every subsystem. Each gets the core, with its name in the log, and the APIs of earlier subsystems. */
+export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certificateLifetimeMs">): Subsystems {
+  const all: NamedSubsystem[] = [];
+  function add<S extends Subsystem, Uses extends unknown[]>(
+    name: string,
+    create: (core: Core, ...uses: Uses) => S,
+    ...uses: Uses
+  ): S {
+    const log = core.log.child({ module: name });
+    const subsystem = create({ ...core, log }, ...uses);
+    all.push({ ...subsystem, log });
+    return subsystem;
+  }
+
+  const network = add("network", createNetwork).api;
+  add("images", createImages);
+  add("features", createFeatures);
+  add("repair", createRepair);
+  const auth = add("auth", createAuth).api;
+  const configuration = add("configuration", createConfiguration).api;
+  const certificates = add("certificates", createCertificates, options.certificateLifetimeMs).api;
+  const datastore = add("datastore", createDatastore, { certificates }).api;
+  const membership = add("membership", createMembership, { datastore }).api;
+  const recovery = add("recovery", createRecovery).api;
+  add("address", createAddress, { recovery });
+  add("backup", createBackup);
+  const status = add("status", createStatus, { network, datastore }).api;
+  const upgrade = add("upgrade", createUpgrade, { status }).api;
+  const operations = createOperationsApi(core, membership.join.cancel);
+  add("agent-api", createAgentApi, {
+    operations,
+    configuration,
+    certificates: certificates.certificates,
+    membership,
+    status,
+    upgrade,
+  });
+  return { all, auth, operations };
+}

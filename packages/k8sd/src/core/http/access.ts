@@ -4,9 +4,10 @@ import { TLSSocket } from "node:tls";
 import type { AccessRule } from "@k8sd/api-types";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { assertNever } from "@k8sd/lib/assert-never.ts";
-import type { Caller, Domain } from "../../daemon/daemon-api.ts";
 import { keyFingerprint } from "../pki/keys.ts";
+import type { Caller } from "./endpoint.ts";
 import { HttpError } from "./errors.ts";
+import type { Gatekeeper } from "./gatekeeper.ts";
 
 export type Transport = "unix" | "tls";
 
@@ -17,16 +18,16 @@ export type Trust = "all" | "worker" | "none";
  * The trust in a client. On the socket, the file's mode decides who can connect. On the network, the client must use this node's
  * own address and have a member's key, which the TLS handshake proved. No CA is trusted.
  */
-export function trustIn(incoming: IncomingMessage, transport: Transport, domain: Domain, now: number): Trust {
+export function trustIn(incoming: IncomingMessage, transport: Transport, gatekeeper: Gatekeeper, now: number): Trust {
   if (transport === "unix") return "all";
-  const own = domain.identity().address;
+  const own = gatekeeper.identity().address;
   if (own === "" || withoutZone(hostOf(incoming)) !== withoutZone(own)) return "none";
   const certificate = certificateOf(incoming);
   if (certificate === undefined) return "none";
   if (now < certificate.validFromDate.getTime() || certificate.validToDate.getTime() < now) return "none";
   const key = keyFingerprint(certificate.publicKey);
-  if (domain.trustedKeys().has(key)) return "all";
-  return domain.workerKeys().has(key) ? "worker" : "none";
+  if (gatekeeper.trustedKeys().has(key)) return "all";
+  return gatekeeper.workerKeys().has(key) ? "worker" : "none";
 }
 
 function certificateOf(incoming: IncomingMessage): X509Certificate | undefined {
@@ -37,7 +38,7 @@ function certificateOf(incoming: IncomingMessage): X509Certificate | undefined {
 export async function checkAccess(
   rule: AccessRule,
   caller: { readonly trust: Trust; readonly incoming: IncomingMessage },
-  domain: Domain,
+  gatekeeper: Gatekeeper,
   signal: AbortSignal,
 ): Promise<void> {
   switch (rule) {
@@ -50,14 +51,14 @@ export async function checkAccess(
       return;
     case "trusted-control-plane":
       requireTrust(caller.trust);
-      return refuseOnWorker(domain);
+      return refuseOnWorker(gatekeeper);
     case "monitoring":
-      refuseOnWorker(domain);
-      if (caller.trust !== "all") await checkMonitor(caller.incoming, domain, signal);
+      refuseOnWorker(gatekeeper);
+      if (caller.trust !== "all") await checkMonitor(caller.incoming, gatekeeper, signal);
       return;
     case "capi-auth-token":
     case "node-token":
-      return checkHeaderToken(rule, caller.incoming, domain, signal);
+      return checkHeaderToken(rule, caller.incoming, gatekeeper, signal);
     default:
       return assertNever(rule);
   }
@@ -94,10 +95,10 @@ function requireTrust(trust: Trust): void {
   if (trust !== "all") throw new HttpError(403);
 }
 
-function refuseOnWorker(domain: Domain): void {
+function refuseOnWorker(gatekeeper: Gatekeeper): void {
   let worker: boolean;
   try {
-    worker = domain.isWorker();
+    worker = gatekeeper.isWorker();
   } catch (error) {
     throw new HttpError(500, `failed to check if node is a worker: ${errorText(error)}`, { cause: error });
   }
@@ -112,14 +113,14 @@ const readFailure = {
 async function checkHeaderToken(
   header: "capi-auth-token" | "node-token",
   incoming: IncomingMessage,
-  domain: Domain,
+  gatekeeper: Gatekeeper,
   signal: AbortSignal,
 ): Promise<void> {
   const presented = incoming.headers[header];
   if (typeof presented !== "string" || presented === "") throw new HttpError(401, `missing header "${header}"`);
   let expected: Uint8Array | undefined;
   try {
-    expected = await domain.headerTokenHash(header, signal);
+    expected = await gatekeeper.headerTokenHash(header, signal);
   } catch (error) {
     throw new HttpError(500, `${readFailure[header]}: ${errorText(error)}`, { cause: error });
   }
@@ -133,10 +134,10 @@ async function checkHeaderToken(
 const monitors = "system:monitoring";
 
 /** Accepts the tokens that kube-apiserver's webhook accepts. */
-async function checkMonitor(incoming: IncomingMessage, domain: Domain, signal: AbortSignal): Promise<void> {
+async function checkMonitor(incoming: IncomingMessage, gatekeeper: Gatekeeper, signal: AbortSignal): Promise<void> {
   const token = /^Bearer (.+)$/i.exec(incoming.headers.authorization ?? "")?.[1];
   if (token === undefined) throw new HttpError(401, "missing bearer token");
-  const user = await domain.authTokens.check(token, signal);
+  const user = await gatekeeper.checkToken(token, signal);
   if (user === undefined) throw new HttpError(401, "invalid token");
   if (!user.groups.includes(monitors)) throw new HttpError(403, `${user.username} is not in the group ${monitors}`);
 }

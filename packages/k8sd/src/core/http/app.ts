@@ -5,12 +5,13 @@ import { getRequestListener } from "@hono/node-server";
 import { failure, type Method, success } from "@k8sd/api-types";
 import { type Context, Hono } from "hono";
 import type { Logger } from "pino";
-import type { Domain, OperationRun } from "../../daemon/daemon-api.ts";
+import type { OperationRun } from "../operations/runner.ts";
 import { callerOf, checkAccess, type Transport, type Trust, trustIn } from "./access.ts";
 import { decode, readBody } from "./body.ts";
 import type { Endpoint, RequestContext } from "./endpoint.ts";
 import { type FailureRule, HttpError, toAnswer } from "./errors.ts";
 import { eventStream, eventStreamType } from "./event-stream.ts";
+import type { Gatekeeper } from "./gatekeeper.ts";
 import { toJson } from "./json.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
 
@@ -21,7 +22,7 @@ export interface HttpAppOptions {
 
 export interface HttpAppDeps {
   readonly rows: readonly Endpoint[];
-  readonly domain: Domain;
+  readonly gatekeeper: Gatekeeper;
   readonly log: Logger;
   /** Aborted when the daemon begins to stop. All later requests are refused. */
   readonly closing: AbortSignal;
@@ -38,7 +39,7 @@ export function createHttpApp(
   options: HttpAppOptions,
   deps: HttpAppDeps,
 ): { listener(transport: Transport): RequestListener } {
-  const { domain, log } = deps;
+  const { gatekeeper, log } = deps;
   const requestTimeoutMs = options.requestTimeoutMs ?? 60_000;
   // Paths are matched as sent, neither decoded nor normalized.
   const app = new Hono<Env>({ getPath: (_request, bindings) => rawPath(bindings?.env?.incoming.url) });
@@ -64,20 +65,20 @@ export function createHttpApp(
     const trust = authenticate(incoming, transport);
     if (row === undefined) throw new HttpError(501);
     const signal = AbortSignal.any([c.req.raw.signal, deps.closing, AbortSignal.timeout(requestTimeoutMs)]);
-    await checkAccess(row.access, { trust, incoming }, domain, signal);
+    await checkAccess(row.access, { trust, incoming }, gatekeeper, signal);
     const caller = callerOf(row.access, incoming, transport);
-    const ctx = { domain, requestId, caller, signal, log: log.child({ requestId }), id: c.req.param("id") ?? "" };
+    const ctx = { requestId, caller, signal, log: log.child({ requestId }), id: c.req.param("id") ?? "" };
     return respond(c, row, ctx);
   }
 
   function refuseBeforeInit(allowed: boolean): void {
-    const status = domain.databaseStatus();
+    const status = gatekeeper.databaseStatus();
     if (!allowed && status !== "Database is online") throw new HttpError(503, status);
   }
 
   function authenticate(incoming: IncomingMessage, transport: Transport): Trust {
     try {
-      return trustIn(incoming, transport, domain, deps.now());
+      return trustIn(incoming, transport, gatekeeper, deps.now());
     } catch (error) {
       log.error({ err: error }, "Cannot authenticate a caller");
       throw new HttpError(403, "Failed to authenticate request: the certificates of the members cannot be read");

@@ -2,11 +2,19 @@ import type { AccessRule, EndpointName, EndpointSpec, Method, RequestOf, Respons
 import { endpoints } from "@k8sd/api-types";
 import type { Logger } from "pino";
 import type { z } from "zod";
-import type { Caller, Domain, OperationRun } from "../../daemon/daemon-api.ts";
+import type { Actor } from "../node-db/record-audit.ts";
+import type { OperationRun } from "../operations/runner.ts";
 import type { FailureRule } from "./errors.ts";
 
+export interface Caller extends Actor {
+  /** SHA-256 of the public key (SPKI, DER) that the caller proved; set only for endpoints that identify callers by their key. */
+  readonly key?: string;
+  /** DNS names in the caller's certificate. The caller chose them itself. */
+  readonly names?: readonly string[];
+}
+
+/** Operations ignore `signal`: a closed connection does not stop a change, only a cancellation does. */
 export interface RequestContext {
-  readonly domain: Domain;
   readonly requestId: string;
   readonly caller: Caller;
   /** Aborted when the connection closes, the request's deadline passes or the daemon stops. */

@@ -1,5 +1,5 @@
 import type { OperationEvent } from "@k8sd/api-types";
-import type { OperationRun } from "../../daemon/daemon-api.ts";
+import type { OperationRun } from "../operations/runner.ts";
 import { toJson } from "./json.ts";
 
 /** Shorter than the idle timeouts of proxies and clients. */

@@ -11,10 +11,9 @@ const lookMs = 500;
  * @param probe throws while it is not ready
  */
 export function afterApiServer(
-  controllers: readonly Controller[],
   probe: (signal: AbortSignal) => Promise<unknown>,
   limitMs = patienceMs,
-): readonly Controller[] {
+): (controller: Controller) => Controller {
   async function wait(signal: AbortSignal): Promise<void> {
     const options = { what: "see kube-apiserver ready", deadlineMs: limitMs, intervalMs: lookMs, signal };
     await poll(
@@ -27,12 +26,12 @@ export function afterApiServer(
     ).catch(() => signal.throwIfAborted());
   }
   let waited: Promise<void> | undefined;
-  return controllers.map((controller) => ({
+  return (controller) => ({
     name: controller.name,
     reconcile: async (signal) => {
       waited ??= wait(signal);
       await waited;
       return controller.reconcile(signal);
     },
-  }));
+  });
 }

@@ -20,6 +20,8 @@ export interface MemberRuntime {
   pause(): Promise<void>;
   /** Starts everything for the current membership. Idempotent. */
   resume(): void;
+  /** Makes k8sd's own connections use the node's new certificates. */
+  renewConnections(): void;
 }
 
 /** The node of which this machine is a copy. */

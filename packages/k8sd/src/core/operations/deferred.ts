@@ -2,12 +2,6 @@ import type { OperationEvent } from "@k8sd/api-types";
 import { createEventLog } from "./event-log.ts";
 import type { OperationRun, Runner } from "./runner.ts";
 
-export interface DeferredRun<R> {
-  readonly id: string;
-  readonly events: AsyncIterable<OperationEvent>;
-  readonly result: Promise<R>;
-}
-
 /**
  * An operation that starts after a request to other nodes; callers can follow it from now on.
  * @param begun undefined when there is nothing to do
@@ -17,7 +11,7 @@ export function deferredRun<R>(
   id: string,
   begun: Promise<OperationRun | undefined>,
   before?: AsyncIterable<OperationEvent>,
-): DeferredRun<R> {
+): OperationRun<R> {
   const result = begun.then((run) => run?.result) as Promise<R>;
   result.catch(() => {
     // The caller gets the error; without one it must not end the daemon.
@@ -38,7 +32,7 @@ export function deferredRun<R>(
  * @param resultOf converts the result of the operation; undefined when there was nothing to do
  */
 export function oncePerRequest<R>(runner: Pick<Runner, "find">, resultOf: (result: unknown) => R) {
-  const asking = new Map<string, DeferredRun<R>>();
+  const asking = new Map<string, OperationRun<R>>();
   return {
     /** True while an operation that was requested earlier has not started yet. */
     isBehind: (requestId: string): boolean => {
@@ -50,7 +44,7 @@ export function oncePerRequest<R>(runner: Pick<Runner, "find">, resultOf: (resul
     run(
       requestId: string,
       begin: (tell: (event: OperationEvent) => void) => Promise<OperationRun | undefined>,
-    ): DeferredRun<R> {
+    ): OperationRun<R> {
       const known = runner.find(requestId);
       if (known !== undefined) return { ...known, result: known.result.then(resultOf) };
       const earlier = asking.get(requestId);

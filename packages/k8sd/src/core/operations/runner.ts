@@ -13,12 +13,12 @@ import type { Executor, Executors, Json, OperationKind, OperationType, Plan, Ste
 import { pastEvents, replay } from "./replay.ts";
 import { readPlan, writePlan, writeSecret } from "./stored-plan.ts";
 
-export interface OperationRun {
+export interface OperationRun<Result = Json> {
   readonly id: string;
   /** All events from the first, also for late readers. */
   readonly events: AsyncIterable<OperationEvent>;
   /** Settles when the operation is done, or has failed and is undone. */
-  readonly result: Promise<Json>;
+  readonly result: Promise<Result>;
 }
 
 export interface StartOptions<Secret> {
@@ -34,6 +34,7 @@ export interface OperationDefinition<S extends Step, Input extends object, Secre
 }
 
 export interface Runner {
+  /** A second registration of a kind adds its steps to those of the first. */
   register<S extends Step, Input extends object, Secret>(
     type: OperationType<S, Input, Secret>,
     definition: OperationDefinition<S, Input, Secret>,
@@ -232,7 +233,8 @@ export function createRunner(deps: RunnerDeps): Runner {
   return {
     find,
     register: ({ kind }, definition) => {
-      definitions.set(kind, definition as unknown as AnyDefinition);
+      const { input, executors } = definition as unknown as AnyDefinition;
+      definitions.set(kind, { input, executors: { ...definitions.get(kind)?.executors, ...executors } });
     },
     start: (plan, options) => {
       const known = find(plan.requestId);

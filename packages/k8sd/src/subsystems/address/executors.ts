@@ -158,7 +158,7 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
 
     "tell-cluster": {
       run: async (_step, context) => {
-        // Without a quorum, controllers/update-own-record.ts reports the address later.
+        // Without a quorum, report-own-address.ts reports the address later.
         await tellCluster(context.input.after, deps, withDeadline(context.signal, tellMs)).catch(ignored(context));
       },
       undo: async (_step, context) => {

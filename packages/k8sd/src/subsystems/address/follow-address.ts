@@ -11,9 +11,10 @@ import type { SetAddress } from "./set-address.ts";
 
 export interface FollowAddressDeps {
   readonly host: Pick<Host, "interfaces" | "run" | "hostname">;
-  readonly identity: Pick<IdentityStore<LocalNode>, "read" | "commit">;
+  readonly identity: Pick<IdentityStore<LocalNode>, "commit">;
+  /** Undefined before a bootstrap or join, and on a cloned machine. */
+  readonly active: () => Self | undefined;
   readonly notices: Pick<Notices, "set">;
-  readonly start: SetAddress["start"];
   readonly log: Logger;
   readonly now: () => number;
 }
@@ -31,7 +32,7 @@ const afterStartMs = 120_000;
  * Waits for the address of a node that lost it, and moves the node when its interface has another one instead. Runs
  * beside the member runtime, because a move stops it.
  */
-export function followAddress(deps: FollowAddressDeps): Controller {
+export function followAddress(deps: FollowAddressDeps, start: SetAddress["start"]): Controller {
   const { host, identity, log } = deps;
   const startedAt = performance.now();
   let seen: { readonly address: string; readonly times: number } | undefined;
@@ -40,7 +41,7 @@ export function followAddress(deps: FollowAddressDeps): Controller {
     const { addresses, hostname } = self.node.spec;
     log.warn({ from: { addresses, hostname }, to: { address, hostname: host.hostname } }, why);
     seen = undefined;
-    await deps.start(address, randomUUID(), timeoutMs, systemActor, home)?.result;
+    await start(address, randomUUID(), timeoutMs, systemActor, home)?.result;
   }
 
   /** @returns true when the node has its address and hostname */
@@ -84,7 +85,7 @@ export function followAddress(deps: FollowAddressDeps): Controller {
   return {
     name: "follow-address",
     reconcile: async (signal) => {
-      const self = identity.read();
+      const self = deps.active();
       return self === undefined || (await check(self, signal)) ? settledMs : unsettledMs;
     },
   };

@@ -22,6 +22,8 @@ export interface MovesDeps extends Pick<NodeContext, "now" | "seal" | "connectio
   readonly contact: ContactOf;
 }
 
+export type Moves = ReturnType<typeof createMoves>;
+
 /** Handles address changes of other members. */
 export function createMoves(deps: MovesDeps) {
   async function memberOf(key: string | undefined, members: readonly MemberRecord[]): Promise<MemberRecord> {

@@ -1,13 +1,17 @@
 import { toMs } from "@k8sd/lib/duration.ts";
-import { answers, starts } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint, starts } from "../../core/http/endpoint.ts";
+import type { Moves } from "./move-member.ts";
+import type { SetAddress } from "./set-address.ts";
 
-export const address = [
-  starts("setAddress", ({ domain, requestId, caller }, { address: text, peers, timeout }) =>
-    domain.address.setAddress({ address: text, peers, timeoutMs: toMs(timeout) }, { requestId, caller }),
-  ),
-  answers("moveMember", ({ domain, caller, signal }, request) => domain.moves.move(request, caller, signal)),
-  answers("membersMoved", async ({ domain }, request) => {
-    await domain.moves.moved(request);
-    return {};
-  }),
-];
+export function addressRoutes(own: SetAddress, moves: Moves): readonly Endpoint[] {
+  return [
+    starts("setAddress", ({ requestId, caller }, { address: text, peers, timeout }) =>
+      own.setAddress({ address: text, peers, timeoutMs: toMs(timeout) }, { requestId, caller }),
+    ),
+    answers("moveMember", ({ caller, signal }, request) => moves.move(request, caller, signal)),
+    answers("membersMoved", async (_context, request) => {
+      await moves.moved(request);
+      return {};
+    }),
+  ];
+}

@@ -6,7 +6,7 @@ import type { Home, LocalNode, Self } from "../../core/node/record.ts";
 import type { Audit } from "../../core/node-db/audit.ts";
 import type { IdentityStore } from "../../core/node-db/identity.ts";
 import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
-import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts";
+import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import type { ControlPlanePeers } from "../../core/peers/control-planes.ts";
 import type { KnownMember, Roster } from "../../core/peers/roster.ts";
@@ -26,7 +26,6 @@ export interface SetAddressDeps {
   readonly roster: Pick<Roster, "members" | "replace">;
   readonly audit: Pick<Audit, "record">;
   readonly copies: Pick<ControlPlanePeers, "own" | "others" | "clientFor">;
-  readonly recovery: Pick<Recovery, "recover">;
 }
 
 export interface SetAddressOrder {
@@ -44,7 +43,7 @@ const informMs = 10_000;
 export type SetAddress = ReturnType<typeof createSetAddress>;
 
 /** Changes this node's address and learns those of other members. */
-export function createSetAddress(deps: SetAddressDeps) {
+export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, "recover">) {
   const { host, runner, roster } = deps;
 
   /** @param home set when the node moves by itself */
@@ -114,7 +113,7 @@ export function createSetAddress(deps: SetAddressDeps) {
       a.copy?.log !== undefined && b.copy?.log !== undefined && isAhead(b.copy.log, a.copy.log) ? b : a,
     );
     if (best.copy === own)
-      await deps.recovery.recover({ force: true, timeoutMs: 0 }, { requestId: randomUUID(), caller }).result;
+      await recovery.recover({ force: true, timeoutMs: 0 }, { requestId: randomUUID(), caller }).result;
     else await (await deps.copies.clientFor(best.address, informMs)).ask("recover", { force: true }, signal);
     return undefined;
   }
@@ -125,7 +124,7 @@ export function createSetAddress(deps: SetAddressDeps) {
     setAddress(
       { address, peers, timeoutMs }: SetAddressOrder,
       { requestId, caller }: { readonly requestId: string; readonly caller: Actor },
-    ): DeferredRun<SetAddressResponse> {
+    ): OperationRun<SetAddressResponse> {
       const limit = Math.min(timeoutMs === 0 ? maxMoveMs : timeoutMs, maxMoveMs);
       const signal = AbortSignal.timeout(limit);
       const self = deps.member();

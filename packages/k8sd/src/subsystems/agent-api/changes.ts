@@ -1,5 +1,5 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
-import type { OperationRun } from "../../daemon/daemon-api.ts";
+import type { OperationRun } from "../../core/operations/runner.ts";
 
 /** Makes the changes one after the other. An error names those that were made before it. */
 export async function inTurn(parts: Readonly<Record<string, () => Promise<unknown>>>): Promise<void> {

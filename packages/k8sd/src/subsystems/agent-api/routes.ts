@@ -1,20 +1,23 @@
 import type { BootstrapConfig, SetAgentApiRequest } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { parseBootstrapConfig } from "../../core/config/user-files.ts";
-import { answers } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint } from "../../core/http/endpoint.ts";
 import type { AgentDefaults } from "./store.ts";
+import type { AgentSwitch } from "./switch.ts";
 
-export const agentApi = [
-  answers("agentApiStatus", async ({ domain }) => domain.agentApi.status()),
-  answers("setAgentApi", ({ domain, caller, signal }, request) =>
-    domain.agentApi.set({ address: request.address, defaults: defaultsOf(request) }, caller, signal),
-  ),
-  answers("createAgentCredentials", ({ domain, caller }, request) => domain.agentApi.credentials(request, caller)),
-  answers("revokeAgentCredentials", async ({ domain, caller, signal }) => {
-    await domain.agentApi.revoke(caller, signal);
-    return {};
-  }),
-];
+export function agentApiRoutes(api: AgentSwitch): readonly Endpoint[] {
+  return [
+    answers("agentApiStatus", async () => api.status()),
+    answers("setAgentApi", ({ caller, signal }, request) =>
+      api.set({ address: request.address, defaults: defaultsOf(request) }, caller, signal),
+    ),
+    answers("createAgentCredentials", ({ caller }, request) => api.credentials(request, caller)),
+    answers("revokeAgentCredentials", async ({ caller, signal }) => {
+      await api.revoke(caller, signal);
+      return {};
+    }),
+  ];
+}
 
 function defaultsOf({ config, ...node }: SetAgentApiRequest): Partial<AgentDefaults> {
   const given = typeof config === "string" ? parseBootstrapConfig(config) : config;

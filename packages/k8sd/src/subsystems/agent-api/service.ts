@@ -10,7 +10,6 @@ import type { LocalNode } from "../../core/node/record.ts";
 import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { lifetimes } from "../../core/pki/lifetimes.ts";
-import type { Domain } from "../../daemon/daemon-api.ts";
 import { withLatestNames } from "../certificates/latest-names.ts";
 import { localStorage } from "../features/local-storage/local-storage.ts";
 import { certificatesOf } from "./certificates.ts";
@@ -33,10 +32,11 @@ import type { ClusterFacts } from "./metrics.ts";
 import { conditionsOf, latestChange, type NodeState, phaseOf, requireNoUpgrade, withTimes } from "./phase.ts";
 import type { AgentApiStore, AgentCluster, AgentUpgrade } from "./store.ts";
 import { versionText } from "./upgrade-rule.ts";
+import type { AgentUses } from "./uses.ts";
 
 export interface AgentServiceDeps
   extends Pick<NodeContext, "audit" | "connections" | "host" | "identity" | "journal" | "versions" | "now"> {
-  readonly domain: () => Domain;
+  readonly uses: AgentUses;
   readonly store: AgentApiStore;
 }
 
@@ -71,7 +71,7 @@ const namesOf = (node: LocalNode): string[] => [...new Set(nodeIdentityOf(node).
 /** The agent API's calls, without a transport. They start the same operations as the command line. */
 export function createAgentService(deps: AgentServiceDeps): AgentService {
   const { store, identity, now } = deps;
-  const domain = deps.domain();
+  const { uses } = deps;
   let isResetting = false;
   let watched = "OK";
   let known: { readonly at: number; readonly versions: InstalledVersions } | undefined;
@@ -148,7 +148,7 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
   }
 
   const nodeState = (): NodeState => ({
-    operations: domain.operations.list(),
+    operations: uses.operations.list(),
     isMember: identity.read() !== undefined,
     dismissed: stored().dismissed,
   });
@@ -156,10 +156,10 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
   async function readStatus(signal: AbortSignal): Promise<ClusterStatus | undefined> {
     if (identity.read() === undefined) return undefined;
     try {
-      const status = await domain.clusterStatus(signal);
+      const status = await uses.status.clusterStatus(signal);
       // A busy machine may answer late once, and then the cluster would seem to fail for a moment.
       const isLate = status.conditions?.some(({ reason }) => reason === "NoAnswer") ?? false;
-      return isLate ? await domain.clusterStatus(signal) : status;
+      return isLate ? await uses.status.clusterStatus(signal) : status;
     } catch (error) {
       // During an operation the node cannot be asked.
       if (error instanceof AppError) return undefined;
@@ -176,7 +176,7 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
       return undefined;
     }
     try {
-      const { phase, reason } = await domain.upgrade.status(withDeadline(signal, upgradeMs));
+      const { phase, reason } = await uses.upgrade.status(withDeadline(signal, upgradeMs));
       // The object has no phase for a pause, in which the cluster has nodes of two releases too.
       const read = { phase: phase === "paused" ? "running" : phase, ...(reason === undefined ? {} : { reason }) };
       if (JSON.stringify(read) !== JSON.stringify(before)) store.write("upgrade", read);
@@ -232,7 +232,10 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
       const name = cleanHostname(deps.host.hostname);
       const before = store.read("cluster");
       store.write("cluster", { request: requestId, wish: withoutPassword(read.wish) });
-      const run = domain.bootstrap({ name, address: defaults.address, config, timeoutMs: createMs }, { requestId });
+      const run = uses.membership.bootstrap(
+        { name, address: defaults.address, config, timeoutMs: createMs },
+        { requestId },
+      );
       recordAudit(deps.audit, caller, { action: "cluster.bootstrap", details: { name } }, run.result);
       await begun(run).catch((error: unknown) => {
         if (before === undefined) store.remove("cluster");
@@ -249,7 +252,7 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
       memberFor("upgrade the cluster");
       const installed = await installedVersions(signal);
       const target = upgradeTarget(readCluster(body), currentWish(installed));
-      const { kubernetes: next } = await domain.upgrade.plan(signal);
+      const { kubernetes: next } = await uses.upgrade.plan(signal);
       if (next === undefined || versionText(next) !== target) {
         const waits = next === undefined ? "no other release waits" : `the release that waits has ${versionText(next)}`;
         throw new AppError("conflict", `cannot upgrade to ${target}: ${waits} on this machine`, {
@@ -257,7 +260,7 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
           remedy: `Run 'sudo ./install.sh --stage' of the release with ${target} first.`,
         });
       }
-      await begun(domain.upgrade.apply({ snapshot: "with-key", timeoutMs: 0 }, { requestId, caller }));
+      await begun(uses.upgrade.apply({ snapshot: "with-key", timeoutMs: 0 }, { requestId, caller }));
       return cluster(signal);
     },
 
@@ -281,11 +284,11 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
       }
       if (certSANs !== undefined) {
         const request = { ...renewal, certificates: ["apiserver"], ...names };
-        parts.apiServer = () => domain.certificates.run(request, { requestId, caller, signal });
+        parts.apiServer = () => uses.certificates.run(request, { requestId, caller, signal });
       }
       if (csiName !== undefined) {
         const order = { change: storageOn, dryRun: false, timeoutMs: 0 };
-        parts.storage = () => domain.configure(order, { requestId, caller }).result;
+        parts.storage = () => uses.configuration.configure(order, { requestId, caller }).result;
       }
       await inTurn(parts);
       return cluster(signal, {
@@ -297,17 +300,17 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
     DeleteCluster: async ({ signal, requestId, caller }) => {
       const node = identity.read()?.node;
       if (node === undefined) {
-        const install = latestChange(domain.operations.list());
+        const install = latestChange(uses.operations.list());
         if (phaseOf(nodeState()) === "NotInitialised" || install === undefined)
           throw notInitialised("delete the cluster");
         // A failed creation is undone already, and a running one is undone now.
-        domain.operations.cancel(install.id);
+        uses.operations.cancel(install.id);
         store.write("cluster", { wish: {}, dismissed: install.id });
         return cluster(signal);
       }
-      const others = (await domain.clusterStatus(signal)).nodes?.filter(({ name }) => name !== node.name) ?? [];
+      const others = (await uses.status.clusterStatus(signal)).nodes?.filter(({ name }) => name !== node.name) ?? [];
       // The last node takes the cluster with it, which needs force.
-      const run = domain.leave({ force: others.length === 0, timeoutMs: 0 }, { requestId });
+      const run = uses.membership.removal.leave({ force: others.length === 0, timeoutMs: 0 }, { requestId });
       recordAudit(deps.audit, caller, { action: "cluster.leave", details: { name: node.name } }, run.result);
       await begun(run);
       return cluster(signal);
@@ -317,20 +320,20 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
       const { kubernetes = "" } = await installedVersions(signal);
       const common = { clusterType, currentVersion: kubernetes === "" ? "" : versionText(kubernetes) };
       const upgrade = await readUpgrade(signal);
-      const entries = historyOf(domain.operations.list(), domain.audit(auditLimit), upgrade);
+      const entries = historyOf(uses.operations.list(), deps.audit.latest(auditLimit), upgrade);
       return asJson({ operations: entries.map((entry) => ({ ...entry, ...common })) });
     },
 
-    GetKubeconfig: async ({ signal }) => {
+    GetKubeconfig: async () => {
       memberFor("read the kubeconfig");
-      return { contents: await domain.kubeconfig("", signal) };
+      return { contents: await uses.configuration.kubeconfig("") };
     },
 
     ResetCerts: async ({ requestId, caller, signal }) => {
       memberFor("renew the certificates");
       isResetting = true;
       try {
-        await domain.certificates.run(renewal, { requestId, caller, signal });
+        await uses.certificates.run(renewal, { requestId, caller, signal });
       } finally {
         isResetting = false;
       }
@@ -342,8 +345,8 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
     GetReconcilerRequest: async () => ({ reconciler: { name: watcher.name, status: watched } }),
 
     GetTasks: async () => {
-      const latest = latestChange(domain.operations.list());
-      const found = latest && domain.operations.get(latest.id);
+      const latest = latestChange(uses.operations.list());
+      const found = latest && uses.operations.get(latest.id);
       return found === undefined ? {} : asJson({ operation: found.operation.kind, tasks: tasksOf(found) });
     },
   };

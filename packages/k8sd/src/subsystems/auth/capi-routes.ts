@@ -1,15 +1,18 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { answers } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint } from "../../core/http/endpoint.ts";
 import { always } from "../../core/http/errors.ts";
+import type { AuthApi } from "./api.ts";
 
-export const capi = [
-  answers(
-    "setCapiAuthToken",
-    async ({ domain, signal }, { token }) => {
-      if (token === "") throw new AppError("invalid", "token cannot be empty", { field: "token" });
-      await domain.setCapiAuthToken(token, signal);
-      return {};
-    },
-    { failure: always(500, "") },
-  ),
-];
+export function capiRoutes(api: Pick<AuthApi, "setCapiAuthToken">): readonly Endpoint[] {
+  return [
+    answers(
+      "setCapiAuthToken",
+      async ({ signal }, { token }) => {
+        if (token === "") throw new AppError("invalid", "token cannot be empty", { field: "token" });
+        await api.setCapiAuthToken(token, signal);
+        return {};
+      },
+      { failure: always(500, "") },
+    ),
+  ];
+}

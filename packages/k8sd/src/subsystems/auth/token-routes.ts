@@ -1,44 +1,47 @@
 import { type CreateAuthTokenRequest, type TokenReview, tokenReview } from "@k8sd/api-types";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { decode } from "../../core/http/body.ts";
-import { answers, answersRaw, type RequestContext } from "../../core/http/endpoint.ts";
+import { answers, answersRaw, type Endpoint, type RequestContext } from "../../core/http/endpoint.ts";
 import { always } from "../../core/http/errors.ts";
+import type { AuthApi } from "./api.ts";
 
 const versions = ["authentication.k8s.io/v1", "authentication.k8s.io/v1beta1"];
 
-export const authTokens = [
-  answers(
-    "createAuthToken",
-    async ({ domain, signal }, request) => {
-      checkUser(request);
-      return { token: await domain.authTokens.create(request, signal) };
-    },
-    { failure: always(500, "database transaction failed: ") },
-  ),
+export function tokenRoutes(api: Pick<AuthApi, "createToken" | "revokeToken" | "checkToken">): readonly Endpoint[] {
+  return [
+    answers(
+      "createAuthToken",
+      async ({ signal }, request) => {
+        checkUser(request);
+        return { token: await api.createToken(request, signal) };
+      },
+      { failure: always(500, "database transaction failed: ") },
+    ),
 
-  answers(
-    "revokeAuthToken",
-    async ({ domain, signal }, { token }) => {
-      if (token === "") throw new AppError("invalid", "failed to delete token from database: token cannot be empty");
-      await domain.authTokens.revoke(token, signal);
-      return null;
-    },
-    { failure: always(500, "failed to revoke auth token: database transaction failed: ") },
-  ),
+    answers(
+      "revokeAuthToken",
+      async ({ signal }, { token }) => {
+        if (token === "") throw new AppError("invalid", "failed to delete token from database: token cannot be empty");
+        await api.revokeToken(token, signal);
+        return null;
+      },
+      { failure: always(500, "failed to revoke auth token: database transaction failed: ") },
+    ),
 
-  answersRaw("reviewToken", async (ctx, body) => {
-    let review: TokenReview;
-    try {
-      review = decode(tokenReview, body, false);
-    } catch (error) {
-      const reason = errorText(error).replace("failed to parse request: ", "");
-      return { status: 400, body: rejected({ spec: { token: "" } }, `failed to parse TokenReview: ${reason}`) };
-    }
-    const unknown = unknownType(review);
-    if (unknown !== "") return { status: 401, body: rejected(review, unknown) };
-    return reviewToken(ctx, review);
-  }),
-];
+    answersRaw("reviewToken", async (ctx, body) => {
+      let review: TokenReview;
+      try {
+        review = decode(tokenReview, body, false);
+      } catch (error) {
+        const reason = errorText(error).replace("failed to parse request: ", "");
+        return { status: 400, body: rejected({ spec: { token: "" } }, `failed to parse TokenReview: ${reason}`) };
+      }
+      const unknown = unknownType(review);
+      if (unknown !== "") return { status: 401, body: rejected(review, unknown) };
+      return reviewToken(api, ctx, review);
+    }),
+  ];
+}
 
 function checkUser({ username, groups }: CreateAuthTokenRequest): void {
   if (username === "") throw new AppError("invalid", "username cannot be empty", { field: "username" });
@@ -57,8 +60,8 @@ function unknownType({ apiVersion, kind }: TokenReview): string {
   return unknown === "" ? "" : `invalid TokenReview: ${unknown}`;
 }
 
-async function reviewToken({ domain, signal, log }: RequestContext, review: TokenReview) {
-  const user = await domain.authTokens.check(review.spec.token, signal).catch((error: unknown) => {
+async function reviewToken(api: Pick<AuthApi, "checkToken">, { signal, log }: RequestContext, review: TokenReview) {
+  const user = await api.checkToken(review.spec.token, signal).catch((error: unknown) => {
     log.error({ err: error }, "Cannot check an authentication token");
     return undefined;
   });

@@ -1,7 +1,8 @@
 import type { FetchSnapshotRequest, Snapshot, SnapshotStore } from "@k8sd/api-types";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import type { Paths } from "../../core/host/paths.ts";
-import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts";
+import type { Self } from "../../core/node/record.ts";
+import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import { planFetch } from "./fetch-plan.ts";
 import { checkedDirectory, checkedName, type SnapshotLocation } from "./list.ts";
@@ -9,12 +10,11 @@ import type { S3Options } from "./s3/request.ts";
 import { storeOptions } from "./s3-store.ts";
 import { type SnapshotSettings, withoutStore } from "./settings.ts";
 
-export interface FetchDomainDeps {
+export interface FetchApiDeps {
   readonly paths: Pick<Paths, "snapshots">;
   readonly runner: Pick<Runner, "find" | "start">;
   readonly settings: () => Promise<SnapshotSettings>;
-  /** False when this machine is not a member of a cluster. */
-  readonly isMember: () => boolean;
+  readonly identity: { read(): Self | undefined };
 }
 
 export interface FetchOrder extends Omit<FetchSnapshotRequest, "timeout" | "at"> {
@@ -28,12 +28,12 @@ export interface FetchOrder extends Omit<FetchSnapshotRequest, "timeout" | "at">
 const maxFetchMs = 24 * 3_600_000;
 const settingsMs = 10_000;
 
-export function createFetch(deps: FetchDomainDeps, describe: (place: SnapshotLocation) => Promise<Snapshot>) {
+export function createFetch(deps: FetchApiDeps, describe: (place: SnapshotLocation) => Promise<Snapshot>) {
   /** Returns the given store, or the cluster's. */
   async function storeAt(at: SnapshotStore | undefined, signal: AbortSignal): Promise<S3Options> {
     if (at !== undefined) return storeOptions(at);
     const remedy = "Name it with --url, --bucket and --credentials.";
-    if (!deps.isMember()) {
+    if (deps.identity.read() === undefined) {
       throw new AppError("invalid", "cannot choose a store: this machine is not a member of a cluster", { remedy });
     }
     const known = await deps
@@ -58,7 +58,7 @@ export function createFetch(deps: FetchDomainDeps, describe: (place: SnapshotLoc
   return {
     storeAt,
 
-    fetch(order: FetchOrder, { requestId }: { readonly requestId: string }): DeferredRun<Snapshot> {
+    fetch(order: FetchOrder, { requestId }: { readonly requestId: string }): OperationRun<Snapshot> {
       const known = deps.runner.find(requestId);
       const run = deferredRun<SnapshotLocation>(
         requestId,

@@ -21,11 +21,10 @@ import type { S3Options } from "./s3/request.ts";
 import type { SaveInput, SaveStep } from "./save-plan.ts";
 import { encodeClusterSecrets, secretsToSave } from "./secrets.ts";
 import { createSnapshotSettings, type SnapshotSettings, withoutKey, withoutStore } from "./settings.ts";
+import { workerArgv } from "./worker-argv.ts";
 
 export interface SaveDeps extends Pick<NodeContext, "host" | "log" | "now" | "seal" | "versions"> {
   readonly identity: Pick<IdentityStore<LocalNode>, "read">;
-  /** Command of the process that reads the datastore and tests the snapshot. */
-  readonly worker: readonly string[];
 }
 
 /** Space for headers and the log of the test restore, in addition to the datastore's size. */
@@ -60,7 +59,7 @@ export function createSaveExecutors(deps: SaveDeps): Executors<SaveStep, SaveInp
   }
 
   const workOptions = (context: StepContext): WorkOptions => ({
-    argv: deps.worker,
+    argv: workerArgv(),
     signal: context.signal,
     progress: context.progress,
   });

@@ -1,6 +1,7 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { LedgerStore } from "../../core/ledger/store.ts";
 import type { Seal } from "../../core/secrets/seal.ts";
+import { snapshotLockRecord, snapshotStoreRecord } from "../../core/secrets/sealed-records.ts";
 import type { S3Options } from "./s3/request.ts";
 
 /** Schedule for automatic snapshots. */
@@ -26,13 +27,8 @@ export interface SnapshotTaken {
   readonly error?: string;
 }
 
-const lockKey = "k8sd/snapshots/lock";
 const scheduleKey = "k8sd/snapshots/schedule";
-const storeKey = "k8sd/snapshots/store";
 const takenKey = "k8sd/snapshots/taken";
-
-/** Ledger keys of the sealed settings. Each seal is bound to its key. */
-export const sealedSettings = [lockKey, storeKey] as const;
 
 /** The cluster's settings for snapshots, in the datastore. */
 export interface SnapshotSettings {
@@ -53,17 +49,18 @@ export function createSnapshotSettings(records: Pick<LedgerStore, "read" | "writ
   const write = (key: string, value: unknown, signal: AbortSignal) => records.write([{ key, value }], signal);
   return {
     lock: async (signal) => {
-      const sealed = await read<string>(lockKey, signal);
-      return sealed && seal.open(sealed, lockKey);
+      const sealed = await read<string>(snapshotLockRecord, signal);
+      return sealed && seal.open(sealed, snapshotLockRecord);
     },
     // Sealed, because it allows to forge snapshots of the cluster.
-    setLock: (lock, signal) => write(lockKey, seal.seal(lock, lockKey), signal),
+    setLock: (lock, signal) => write(snapshotLockRecord, seal.seal(lock, snapshotLockRecord), signal),
     schedule: (signal) => read<SnapshotSchedule>(scheduleKey, signal),
     store: async (signal) => {
-      const sealed = await read<string>(storeKey, signal);
-      return sealed === undefined ? undefined : (JSON.parse(seal.open(sealed, storeKey)) as S3Options);
+      const sealed = await read<string>(snapshotStoreRecord, signal);
+      return sealed === undefined ? undefined : (JSON.parse(seal.open(sealed, snapshotStoreRecord)) as S3Options);
     },
-    setStore: (store, signal) => write(storeKey, store && seal.seal(JSON.stringify(store), storeKey), signal),
+    setStore: (store, signal) =>
+      write(snapshotStoreRecord, store && seal.seal(JSON.stringify(store), snapshotStoreRecord), signal),
     taken: (signal) => read<SnapshotTaken>(takenKey, signal),
     setTaken: (taken, signal) => write(takenKey, taken, signal),
     setSchedule: (schedule, signal) => write(scheduleKey, schedule, signal),

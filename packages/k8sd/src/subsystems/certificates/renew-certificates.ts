@@ -19,8 +19,7 @@ import {
   writingCertificates,
 } from "../../core/node/own-certificates.ts";
 import { nodeIdentityOf } from "../../core/node/pki.ts";
-import type { LocalNode } from "../../core/node/record.ts";
-import type { IdentityStore } from "../../core/node-db/identity.ts";
+import type { LocalNode, Self } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
 import type { CertificateRow } from "../../core/pki/certificate-table.ts";
@@ -42,7 +41,8 @@ import {
 } from "./certificate-notices.ts";
 
 export interface RenewalDeps extends Pick<NodeContext, "host" | "log" | "notices" | "now" | "seal"> {
-  readonly identity: Pick<IdentityStore<LocalNode>, "read">;
+  /** Undefined before a bootstrap or join, and on a cloned machine. */
+  readonly active: () => Self | undefined;
   /** True while an operation runs, which may write certificates itself. */
   readonly isBusy: () => boolean;
   /** Shared with the refresh that an administrator asks for. */
@@ -81,7 +81,7 @@ const condition = "CertificatesRenewed";
  * without a restart. Where that would be too late, apply-config.ts restarts them. A worker has no CA keys, so it asks a control plane.
  */
 export function renewCertificates(deps: RenewalDeps): Controller {
-  const { host, identity, log, notices, now } = deps;
+  const { host, log, notices, now } = deps;
   /** When a renewal changed nothing, because the clock is wrong. */
   let distrustedAt: number | undefined;
   let written = 0;
@@ -279,7 +279,7 @@ export function renewCertificates(deps: RenewalDeps): Controller {
   return {
     name: "renew-certificates",
     reconcile: async (signal) => {
-      const self = identity.read();
+      const self = deps.active();
       if (self === undefined || deps.isBusy()) return lookMs;
       const { node } = self;
       const names = nodeIdentityOf(node);

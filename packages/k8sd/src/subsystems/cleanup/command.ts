@@ -4,7 +4,7 @@ import { shimsOf } from "../../core/host/containers.ts";
 import { createPaths, snapDirectories } from "../../core/host/paths.ts";
 import { createRun } from "../../core/host/run.ts";
 import { searchPath } from "../../core/host/search-path.ts";
-import { type CleanupPart, cleanUp, cleanupParts } from "./cleanup.ts";
+import { type CleanupPart, cleanUp, cleanupParts } from "./clean-up.ts";
 import { readMade } from "./files-of-node.ts";
 
 /**

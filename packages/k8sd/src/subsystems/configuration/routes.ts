@@ -2,8 +2,9 @@ import type { UpdateClusterConfigRequest } from "@k8sd/api-types";
 import { errorReport, errorText } from "@k8sd/lib/app-error.ts";
 import { toMs } from "@k8sd/lib/duration.ts";
 import { datastoreFromUserFacing, fromUserFacing, wrongTypePrefix } from "../../core/config/user-facing.ts";
-import { answers, starts } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint, starts } from "../../core/http/endpoint.ts";
 import { always, type FailureRule, orBadRequest } from "../../core/http/errors.ts";
+import type { ConfigurationApi } from "./api.ts";
 import type { ConfigureOrder } from "./change/configure.ts";
 
 /** The contract answers 500 for a change that cannot be merged, and clients match its text up to the remedy. */
@@ -20,21 +21,23 @@ const configureFailure: FailureRule = (error) => {
   };
 };
 
-export const clusterConfig = [
-  answers("clusterConfig", ({ domain, signal }) => domain.clusterConfig(signal), {
-    failure: always(500, "failed to retrieve cluster configuration: "),
-  }),
+export function configurationRoutes(api: ConfigurationApi): readonly Endpoint[] {
+  return [
+    answers("clusterConfig", ({ signal }) => api.clusterConfig(signal), {
+      failure: always(500, "failed to retrieve cluster configuration: "),
+    }),
 
-  starts(
-    "updateClusterConfig",
-    ({ domain, requestId, caller }, request) => domain.configure(toOrder(request), { requestId, caller }),
-    { failure: configureFailure, unreadable: "failed to decode request: " },
-  ),
+    starts(
+      "updateClusterConfig",
+      ({ requestId, caller }, request) => api.configure(toOrder(request), { requestId, caller }),
+      { failure: configureFailure, unreadable: "failed to decode request: " },
+    ),
 
-  answers("kubeconfig", async ({ domain, signal }, { server }) => ({
-    kubeconfig: await domain.kubeconfig(server, signal),
-  })),
-];
+    answers("kubeconfig", async (_context, { server }) => ({
+      kubeconfig: await api.kubeconfig(server),
+    })),
+  ];
+}
 
 function toOrder({
   config = {},

@@ -1,19 +1,12 @@
 import { toMs } from "@k8sd/lib/duration.ts";
-import { answers, answersText, starts } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint, starts } from "../../core/http/endpoint.ts";
+import type { Migration } from "./migrate/migrate.ts";
 
-export const datastore = [
-  answersText("metrics", "text/plain; version=0.0.4; charset=utf-8", async ({ domain, signal }) => {
-    const parts = await Promise.all([
-      domain.daemonMetrics(),
-      domain.migration.metrics(signal),
-      domain.certificates.metrics(),
-    ]);
-    return parts.join("");
-  }),
-  answers("datastoreStatus", ({ domain, signal }) => domain.migration.report(signal)),
-  starts("migrateDatastore", ({ domain, requestId }, { to, "datastore-servers": servers, timeout, ...pems }) =>
-    domain.migration.migrate({ to, servers, pems, timeoutMs: toMs(timeout) }, { requestId }),
-  ),
-  answers("rotateSealKey", ({ domain, caller, signal }) => domain.sealKey.rotate(caller, signal)),
-  answers("sealKeys", ({ domain, caller }) => domain.sealKey.keysFor(caller)),
-];
+export function datastoreRoutes(migration: Migration): readonly Endpoint[] {
+  return [
+    answers("datastoreStatus", ({ signal }) => migration.report(signal)),
+    starts("migrateDatastore", ({ requestId }, { to, "datastore-servers": servers, timeout, ...pems }) =>
+      migration.migrate({ to, servers, pems, timeoutMs: toMs(timeout) }, { requestId }),
+    ),
+  ];
+}

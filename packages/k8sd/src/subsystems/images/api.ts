@@ -9,7 +9,7 @@ import { createLedger } from "../../core/ledger/ledger.ts";
 import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { NodeContext } from "../../core/node/context.ts";
 import { nodeIdOf } from "../../core/node/key.ts";
-import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts";
+import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import { archiveName } from "./import-images.ts";
 import { planImport, sharedPath } from "./plan.ts";
@@ -20,6 +20,8 @@ export interface ImagesDeps extends Pick<NodeContext, "connections" | "member"> 
   readonly runner: Pick<Runner, "find" | "start">;
   readonly contact: ContactOf;
 }
+
+export type ImagesApi = ReturnType<typeof createImagesApi>;
 
 export interface ImportOrder {
   readonly path: string;
@@ -50,7 +52,7 @@ export function createImagesApi(deps: ImagesDeps) {
 
   return {
     /** Resolves when all nodes know of the archives. `list` tells how far they are. */
-    import(order: ImportOrder, { requestId }: { readonly requestId: string }): DeferredRun<ImportImagesResponse> {
+    import(order: ImportOrder, { requestId }: { readonly requestId: string }): OperationRun<ImportImagesResponse> {
       const known = deps.runner.find(requestId);
       return deferredRun<ImportImagesResponse>(
         requestId,

@@ -1,15 +1,18 @@
 import { toMs } from "@k8sd/lib/duration.ts";
-import { answers, answersFile, starts } from "../../core/http/endpoint.ts";
+import { answers, answersFile, type Endpoint, starts } from "../../core/http/endpoint.ts";
+import type { ImagesApi } from "./api.ts";
 
-export const images = [
-  answers("listImages", ({ domain, signal }) => domain.images.list(signal)),
-  starts("importImages", ({ domain, requestId }, { path, timeout }) =>
-    domain.images.import({ path, timeoutMs: toMs(timeout) }, { requestId }),
-  ),
-  answers("removeImages", async ({ domain, id, signal }) => {
-    await domain.images.remove(id, signal);
-    return {};
-  }),
-  answersFile("imageArchive", ({ domain, id }) => domain.images.file(id)),
-  answers("reportImages", ({ domain, caller, signal }, report) => domain.images.report(report, caller, signal)),
-];
+export function imageRoutes(api: ImagesApi): readonly Endpoint[] {
+  return [
+    answers("listImages", ({ signal }) => api.list(signal)),
+    starts("importImages", ({ requestId }, { path, timeout }) =>
+      api.import({ path, timeoutMs: toMs(timeout) }, { requestId }),
+    ),
+    answers("removeImages", async ({ id, signal }) => {
+      await api.remove(id, signal);
+      return {};
+    }),
+    answersFile("imageArchive", ({ id }) => api.file(id)),
+    answers("reportImages", ({ caller, signal }, report) => api.report(report, caller, signal)),
+  ];
+}

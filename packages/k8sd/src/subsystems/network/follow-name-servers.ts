@@ -1,6 +1,5 @@
 import { dirname } from "node:path";
 import { ensureDirectory, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
-import type { ClusterConfig } from "../../core/config/types.ts";
 import type { Host } from "../../core/host/host.ts";
 import {
   findNameServers,
@@ -9,6 +8,7 @@ import {
   renderResolvConf,
   withUpstream,
 } from "../../core/host/name-servers.ts";
+import type { KnownConfig } from "../../core/node/cluster-config.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Self } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
@@ -16,22 +16,21 @@ import type { Controller } from "../../core/operations/controller.ts";
 export interface NameServersDeps {
   readonly host: Pick<Host, "paths">;
   readonly notices: Pick<Notices, "set">;
-  /** Undefined until this node is a member. */
-  readonly member: () => Self | undefined;
+  readonly identity: { read(): Self | undefined };
   /** The cluster's configuration, where this node knows it. */
-  readonly config: () => ClusterConfig | undefined;
+  readonly config: Pick<KnownConfig, "current">;
 }
 
 /** A laptop changes its network; kubelet reads the file for each new Pod. */
 const periodMs = 5_000;
 
 /** Keeps the resolv.conf for Pods, and CoreDNS's upstream servers, up to date with the machine's name servers. */
-export function followNameServers({ host, notices, member, config }: NameServersDeps): Controller {
+export function followNameServers({ host, notices, identity, config }: NameServersDeps): Controller {
   return {
     name: "follow-name-servers",
     reconcile: async () => {
-      const node = member()?.node;
-      const known = config() ?? node?.config;
+      const node = identity.read()?.node;
+      const known = config.current()?.config ?? node?.config;
       const upstream = known?.dns["upstream-nameservers"] ?? [];
       const machine = await findNameServers(host.paths.root);
       const found = withUpstream(machine, upstream);

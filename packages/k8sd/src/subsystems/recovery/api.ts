@@ -7,7 +7,7 @@ import type { Self } from "../../core/node/record.ts";
 import { changeNode } from "../../core/node/spec.ts";
 import type { Audit } from "../../core/node-db/audit.ts";
 import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
-import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts";
+import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import type { ControlPlanePeers } from "../../core/peers/control-planes.ts";
 import { planRecover, type RecoverInput } from "./plan.ts";
@@ -86,7 +86,7 @@ export function createRecoveryApi(deps: RecoveryDeps) {
     recover(
       order: RecoverOrder,
       { requestId, caller }: { readonly requestId: string; readonly caller: Actor },
-    ): DeferredRun<RecoverResponse> {
+    ): OperationRun<RecoverResponse> {
       const known = deps.runner.find(requestId);
       const run = deferredRun<RecoverResponse>(
         requestId,

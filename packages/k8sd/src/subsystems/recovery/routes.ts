@@ -1,11 +1,14 @@
 import { toMs } from "@k8sd/lib/duration.ts";
-import { answers, starts } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint, starts } from "../../core/http/endpoint.ts";
+import type { Recovery } from "./api.ts";
 
-export const recovery = [
-  answers("datastoreCopy", ({ domain, signal }) => domain.recovery.copy(signal)),
-  answers("clusterEpoch", async ({ domain }) => domain.recovery.epoch()),
-  answers("recoveryPlan", ({ domain, signal }) => domain.recovery.plan(signal)),
-  starts("recover", ({ domain, requestId, caller }, { force, timeout }) =>
-    domain.recovery.recover({ force, timeoutMs: toMs(timeout) }, { requestId, caller }),
-  ),
-];
+export function recoveryRoutes(api: Recovery): readonly Endpoint[] {
+  return [
+    answers("datastoreCopy", ({ signal }) => api.copy(signal)),
+    answers("clusterEpoch", async () => api.epoch()),
+    answers("recoveryPlan", ({ signal }) => api.plan(signal)),
+    starts("recover", ({ requestId, caller }, { force, timeout }) =>
+      api.recover({ force, timeoutMs: toMs(timeout) }, { requestId, caller }),
+    ),
+  ];
+}

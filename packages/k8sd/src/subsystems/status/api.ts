@@ -1,4 +1,12 @@
-import type { ClusterStatus, LocalNodeStatus, NodeStatus } from "@k8sd/api-types";
+import type {
+  ClusterStatus,
+  LocalNodeStatus,
+  MeshLinks,
+  MeshStatus,
+  NodeHistory,
+  NodeStatus,
+  NodeVersions,
+} from "@k8sd/api-types";
 import { createShared } from "@k8sd/lib/shared.ts";
 import type { DatastoreSpec } from "../../core/components/component.ts";
 import { effectiveConfig } from "../../core/config/user-facing.ts";
@@ -8,16 +16,21 @@ import type { ServiceManager, ServiceStatus } from "../../core/host/services/ser
 import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { Liveness } from "../../core/mesh/member-table.ts";
 import type { Connections } from "../../core/node/connections.ts";
-import type { Original } from "../../core/node/context.ts";
+import type { NodeContext, Original } from "../../core/node/context.ts";
 import { engineName } from "../../core/node/datastore-spec.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { NodeIdentity } from "../../core/node-db/identity.ts";
+import { meshLinks, meshStatus } from "../../core/peers/mesh-status.ts";
 import { quorumAdvice } from "../../core/peers/quorum-advice.ts";
 import type { Roster } from "../../core/peers/roster.ts";
+import type { MemberMesh } from "../../core/peers/run-mesh.ts";
 import { createFeatureStates, type FeatureStatesDeps, featureStatuses } from "../features/status.ts";
 import { observeConditions } from "./conditions.ts";
+import { nodeHistory } from "./history.ts";
 import { ownTaints } from "./own-taints.ts";
+import type { Samples } from "./samples.ts";
+import { nodeVersions } from "./versions.ts";
 import { findWithoutVote, withoutVoteNotice } from "./without-vote.ts";
 
 const servicesMs = 15_000;
@@ -25,7 +38,8 @@ const servicesMs = 15_000;
 type Member = NodeIdentity<LocalNode>;
 type NodeOfCluster = NonNullable<ClusterStatus["nodes"]>[number];
 
-export interface StatusDeps extends Pick<FeatureStatesDeps, "nodeKey"> {
+export interface StatusDeps extends Pick<FeatureStatesDeps, "nodeKey" | "members">, Pick<NodeContext, "versions"> {
+  readonly mesh: Pick<MemberMesh, "state" | "links">;
   readonly host: Pick<Host, "paths"> & { readonly services: Pick<ServiceManager, "statuses"> };
   /** This node's own record; throws before it is a member. */
   readonly member: () => Member;
@@ -33,17 +47,23 @@ export interface StatusDeps extends Pick<FeatureStatesDeps, "nodeKey"> {
   readonly roster: Pick<Roster, "members" | "heardAt">;
   readonly liveness: () => ReadonlyMap<string, Liveness> | undefined;
   readonly notices: Pick<Notices, "all">;
-  /** Set while the cluster's data is being migrated. */
-  readonly moving: () => Notice | undefined;
   readonly contact: ContactOf;
   readonly original: () => Original | undefined;
   readonly now: () => number;
 }
 
+export interface StatusSources {
+  /** Set while the cluster's data is being migrated. */
+  readonly moving: () => Notice | undefined;
+  readonly samples: Samples;
+}
+
+export type StatusApi = ReturnType<typeof createStatusApi>;
+
 /** The status of this node and its cluster. */
-export function createStatusApi(deps: StatusDeps) {
+export function createStatusApi(deps: StatusDeps, { moving, samples }: StatusSources) {
   const { host, member, connections, roster, liveness, notices, now } = deps;
-  const features = createFeatureStates({ ...deps, members: roster.members });
+  const features = createFeatureStates(deps);
   /** Each look at the services starts a process, so that requests at the same time share one. */
   const shared = createShared<readonly ServiceStatus[]>(servicesMs);
   const services: Pick<ServiceManager, "statuses"> = {
@@ -99,7 +119,7 @@ export function createStatusApi(deps: StatusDeps) {
                 services,
                 datastore: isWorker ? undefined : async () => connections().datastore(),
                 kube: input.kubernetes && !isWorker ? async () => connections().kube() : undefined,
-                moving: deps.moving,
+                moving,
                 quorumRemedy: () => quorumAdvice(input.spec, { members: roster.members, contact: deps.contact }),
                 heardAt: roster.heardAt,
                 bootId: readBootId,
@@ -141,6 +161,16 @@ export function createStatusApi(deps: StatusDeps) {
     },
 
     featureStates: (signal: AbortSignal) => features.recorded(signal),
+
+    /** The samples of the last day. */
+    nodeHistory: (): NodeHistory => nodeHistory(samples),
+    nodeVersions: (signal: AbortSignal): Promise<NodeVersions> => nodeVersions(deps, signal),
+    /** Connects to unreachable peers once more to report the reason. */
+    mesh: async (signal: AbortSignal): Promise<MeshStatus> =>
+      meshStatus(await deps.mesh.state(signal), roster.members()),
+    /** Also asks the connected nodes. */
+    meshLinks: async (signal: AbortSignal): Promise<MeshLinks> =>
+      meshLinks(await deps.mesh.links(signal), roster.members()),
 
     async localNode(): Promise<LocalNodeStatus> {
       const self = member();

@@ -6,10 +6,9 @@ import { type Node, nodes } from "../../core/kube/resources.ts";
 import { warnAbout } from "../../core/kube/warn.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { probeAnnotation } from "../network/probe/pod-probe.ts";
 import { encryptionAnnotation } from "../network/routing/wireguard.ts";
 
-/** Addresses of the node's probe in the Pods' network, separated by commas. */
-export const probeAnnotation = "k8sd.io/pod-probe";
 /** Unmet conditions of the node, one in each line. */
 export const conditionsAnnotation = "k8sd.io/unmet-conditions";
 

@@ -15,7 +15,7 @@ import type { NodeContext } from "../../core/node/context.ts";
 import { nodeIdOf } from "../../core/node/key.ts";
 import type { Audit } from "../../core/node-db/audit.ts";
 import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
-import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts";
+import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import { pathOf, snapshotName } from "../backup/list.ts";
 import { createSnapshotSettings, withoutKey } from "../backup/settings.ts";
@@ -31,6 +31,8 @@ export interface UpgradeDeps extends Pick<NodeContext, "connections" | "member" 
   readonly audit: Pick<Audit, "record">;
   readonly contact: ContactOf;
 }
+
+export type UpgradeApi = ReturnType<typeof createUpgradeApi>;
 
 export interface UpgradeOrder {
   /** Whether to save a snapshot before the first node changes; "with-key": if the cluster has a key for snapshots. */
@@ -118,7 +120,7 @@ export function createUpgradeApi(deps: UpgradeDeps) {
     apply(
       order: UpgradeOrder,
       { caller, requestId }: { readonly caller: Actor; readonly requestId: string },
-    ): DeferredRun<UpgradeStatus> {
+    ): OperationRun<UpgradeStatus> {
       const found = deps.runner.find(requestId);
       const run = deferredRun<unknown>(
         requestId,

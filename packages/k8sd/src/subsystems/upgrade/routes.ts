@@ -1,15 +1,16 @@
 import { toMs } from "@k8sd/lib/duration.ts";
-import { answers, starts } from "../../core/http/endpoint.ts";
+import { answers, type Endpoint, starts } from "../../core/http/endpoint.ts";
+import type { UpgradeApi } from "./api.ts";
 
-export const upgrade = [
-  answers("planUpgrade", ({ domain, signal }) => domain.upgrade.plan(signal)),
-  answers("upgradeStatus", ({ domain, signal }) => domain.upgrade.status(signal)),
-  starts("applyUpgrade", ({ domain, ...options }, { snapshot, timeout }) =>
-    domain.upgrade.apply({ snapshot, timeoutMs: toMs(timeout) }, options),
-  ),
-  answers("changeUpgrade", ({ domain, caller, signal }, { paused }) =>
-    domain.upgrade.setPaused(paused, caller, signal),
-  ),
-  answers("abortUpgrade", ({ domain, caller, signal }) => domain.upgrade.abort(caller, signal)),
-  answers("reportRelease", ({ domain, caller, signal }, report) => domain.upgrade.report(report, caller, signal)),
-];
+export function upgradeRoutes(api: UpgradeApi): readonly Endpoint[] {
+  return [
+    answers("planUpgrade", ({ signal }) => api.plan(signal)),
+    answers("upgradeStatus", ({ signal }) => api.status(signal)),
+    starts("applyUpgrade", (options, { snapshot, timeout }) =>
+      api.apply({ snapshot, timeoutMs: toMs(timeout) }, options),
+    ),
+    answers("changeUpgrade", ({ caller, signal }, { paused }) => api.setPaused(paused, caller, signal)),
+    answers("abortUpgrade", ({ caller, signal }) => api.abort(caller, signal)),
+    answers("reportRelease", ({ caller, signal }, report) => api.report(report, caller, signal)),
+  ];
+}

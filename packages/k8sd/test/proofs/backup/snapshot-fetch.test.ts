@@ -71,10 +71,13 @@ async function start(folder: string) {
   runner.register(fetchSnapshotOperation, { input: storedAsIs(), executors: createFetchExecutors(deps) });
   const settings = () => Promise.reject(new Error("the datastore is away"));
   let member = false;
-  const { fetch } = createFetch({ paths, runner, settings, isMember: () => member }, async (place) => {
-    const path = join(place.directory, place.name);
-    return { name, path, bytes: (await stat(path)).size };
-  });
+  const { fetch } = createFetch(
+    { paths, runner, settings, identity: { read: () => (member ? ({} as never) : undefined) } },
+    async (place) => {
+      const path = join(place.directory, place.name);
+      return { name, path, bytes: (await stat(path)).size };
+    },
+  );
   const { port } = fake.server.address() as AddressInfo;
   const at = {
     url: `http://127.0.0.1:${port}`,

@@ -88,6 +88,8 @@ export type RebuildStep = WithFacts<"bring-certificates"> | WithFacts<"make-data
 
 /** Journaled as a bootstrap, so that a leave undoes it in the same way. */
 export const rebuildOperation = operationType<BootstrapStep | RebuildStep, LocalNode, RebuildSecret>("bootstrap");
+/** The steps that a rebuild adds to those of a bootstrap. */
+export const rebuildSteps = operationType<RebuildStep, LocalNode, RebuildSecret>("bootstrap");
 
 /**
  * Makes a new machine the only control plane of a cluster in a snapshot: a bootstrap with the CAs and data of the

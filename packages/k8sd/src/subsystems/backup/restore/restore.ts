@@ -14,7 +14,7 @@ import type { NodeKey } from "../../../core/node/key.ts";
 import type { LocalNode, Self } from "../../../core/node/record.ts";
 import { changeNode } from "../../../core/node/spec.ts";
 import type { IdentityStore } from "../../../core/node-db/identity.ts";
-import { type DeferredRun, deferredRun } from "../../../core/operations/deferred.ts";
+import { deferredRun } from "../../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import type { Answer, ControlPlanePeers } from "../../../core/peers/control-planes.ts";
 import type { ManagedEngine } from "../../datastore/migrate/plan.ts";
@@ -42,6 +42,8 @@ export interface RestoreDeps
   readonly copies: Pick<ControlPlanePeers, "others">;
   readonly runner: Pick<Runner, "find" | "start" | "abandon">;
 }
+
+export type Restore = ReturnType<typeof createRestore>;
 
 export interface RestoreOrder {
   readonly path: string;
@@ -215,7 +217,7 @@ export function createRestore(deps: RestoreDeps) {
     planRestore: async (order: RestoreOrder, signal: AbortSignal): Promise<RestorePlan> =>
       (await prepare(order, signal)).plan,
 
-    restore(order: RestoreOrder, { requestId }: { readonly requestId: string }): DeferredRun<RestoreResponse> {
+    restore(order: RestoreOrder, { requestId }: { readonly requestId: string }): OperationRun<RestoreResponse> {
       const known = runner.find(requestId);
       return deferredRun(requestId, known === undefined ? begin(order, requestId) : Promise.resolve(known));
     },

@@ -8,11 +8,9 @@ import { configKey } from "../../../core/ledger/records.ts";
 import { createLedgerStore, type LedgerStore, type Stored } from "../../../core/ledger/store.ts";
 import { resealAccess } from "../../../core/secrets/datastore-access.ts";
 import type { Keyring } from "../../../core/secrets/keyring.ts";
-import { rotatedSecretsKey } from "../../../core/secrets/rotated-secrets.ts";
 import { type KeyRecord, sealRecordKey } from "../../../core/secrets/saved-keys.ts";
 import { createSeal, sealedWith, sealKeyId } from "../../../core/secrets/seal.ts";
-import { signingKeyRecord } from "../../../core/secrets/signing-key.ts";
-import { sealedSettings } from "../../backup/settings.ts";
+import { sealedRecords } from "../../../core/secrets/sealed-records.ts";
 
 export interface RotationDeps {
   readonly ring: Keyring;
@@ -75,7 +73,7 @@ export function createRotation(deps: RotationDeps) {
   async function resealValues(store: LedgerStore, id: string, signal: AbortSignal): Promise<boolean> {
     const seal = createSeal(Buffer.concat([...(await ring.keys())]));
     let all = true;
-    for (const key of [...sealedSettings, signingKeyRecord, rotatedSecretsKey]) {
+    for (const key of sealedRecords) {
       const seen = await store.read<string>(key, signal);
       if (seen === undefined || sealedWith(seen.value) === id) continue;
       const value = seal.seal(seal.open(seen.value, key), key);

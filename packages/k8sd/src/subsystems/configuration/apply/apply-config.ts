@@ -9,7 +9,7 @@ import type { KnownConfig } from "../../../core/node/cluster-config.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import { accessId, connectExternal } from "../../../core/node/datastore-access.ts";
 import type { Notice, Notices } from "../../../core/node/notices.ts";
-import type { LocalNode } from "../../../core/node/record.ts";
+import type { LocalNode, Self } from "../../../core/node/record.ts";
 import {
   findEdits,
   findServiceChanges,
@@ -29,7 +29,9 @@ import { planUpdate } from "./plan.ts";
 export interface ApplyConfigDeps
   extends UpdateTurnDeps,
     Pick<NodeContext, "host" | "log" | "now" | "connections" | "seal"> {
-  readonly identity: Pick<IdentityStore<LocalNode>, "read" | "commit">;
+  readonly identity: Pick<IdentityStore<LocalNode>, "commit">;
+  /** Undefined before a bootstrap or join, and on a cloned machine. */
+  readonly active: () => Self | undefined;
   /** The cluster's configuration, as this node last heard of it. */
   readonly config: Pick<KnownConfig, "current">;
   readonly journal: Pick<Journal, "unfinished">;
@@ -166,7 +168,7 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
   return {
     name: "apply-config",
     reconcile: async (signal) => {
-      const self = identity.read();
+      const self = deps.active();
       // Other operations change services themselves.
       if (self === undefined || deps.journal.unfinished().length > 0) return lookMs;
       const latest = deps.config.current();

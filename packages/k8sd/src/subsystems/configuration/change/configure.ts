@@ -13,7 +13,7 @@ import { connectExternal } from "../../../core/node/datastore-access.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
 import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
-import { type DeferredRun, oncePerRequest } from "../../../core/operations/deferred.ts";
+import { oncePerRequest } from "../../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import { startWhenIdle } from "../../../core/operations/start-when-idle.ts";
 import { sealAccess } from "../../../core/secrets/datastore-access.ts";
@@ -56,7 +56,6 @@ export interface ConfigureDeps {
   readonly seal: () => Promise<Seal>;
   readonly audit: Pick<Audit, "record">;
   /** Effects on each node if this became the cluster's configuration. */
-  readonly preview: (config: ClusterConfig, signal: AbortSignal) => Promise<readonly NodeEffect[]>;
   readonly now: () => number;
 }
 
@@ -67,7 +66,10 @@ const usualTimeoutMs = 60_000;
 const ceilingMs = 3_600_000;
 
 /** Changes the cluster's configuration. A request that changes nothing starts no operation. */
-export function createConfigure(deps: ConfigureDeps) {
+export function createConfigure(
+  deps: ConfigureDeps,
+  effectsOf: (config: ClusterConfig) => Promise<readonly NodeEffect[]>,
+) {
   /** When the certificates in use are not valid any more, the datastore is read with the new ones. */
   async function readConfig(
     change: ClusterConfig,
@@ -137,7 +139,7 @@ export function createConfigure(deps: ConfigureDeps) {
 
   async function preview(order: ConfigureOrder, signal: AbortSignal): Promise<UpdateClusterConfigResponse> {
     const { next, differences } = await changed(order, signal);
-    const effects = differences.length === 0 ? [] : await deps.preview(next, signal);
+    const effects = differences.length === 0 ? [] : await effectsOf(next);
     return {
       changes: differences.map((difference) => (difference.key === secretKey ? withoutValues(difference) : difference)),
       effects: effects.map(({ node, files, services }) => ({ node, files: [...files], services: [...services] })),
@@ -145,7 +147,7 @@ export function createConfigure(deps: ConfigureDeps) {
   }
 
   const asked = oncePerRequest<UpdateClusterConfigResponse>(deps.runner, () => ({}));
-  return (order: ConfigureOrder, by: Asked): DeferredRun<UpdateClusterConfigResponse> => {
+  return (order: ConfigureOrder, by: Asked): OperationRun<UpdateClusterConfigResponse> => {
     const timeoutMs = Math.min(order.timeoutMs || usualTimeoutMs, ceilingMs);
     const signal = AbortSignal.timeout(timeoutMs);
     const until = deps.now() + timeoutMs;

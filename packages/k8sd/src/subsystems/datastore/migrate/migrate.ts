@@ -9,7 +9,7 @@ import type { Host } from "../../../core/host/host.ts";
 import { conflictsError } from "../../../core/host/preflight.ts";
 import type { LocalNode, Self } from "../../../core/node/record.ts";
 import type { Journal } from "../../../core/node-db/journal.ts";
-import { type DeferredRun, deferredRun } from "../../../core/operations/deferred.ts";
+import { deferredRun } from "../../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import { datastoreMetrics } from "../metrics.ts";
 import { brief, datastoreReport, migrationUnderWay, moving, type ReportDeps } from "../report.ts";
@@ -106,7 +106,7 @@ export function createMigration(deps: MigrationDeps) {
     report: (signal: AbortSignal): Promise<DatastoreReport> => datastoreReport(deps, signal),
     metrics: (signal: AbortSignal): Promise<string> => datastoreMetrics(deps, signal),
 
-    migrate(order: MigrateOrder, { requestId }: { readonly requestId: string }): DeferredRun<MigrateResponse> {
+    migrate(order: MigrateOrder, { requestId }: { readonly requestId: string }): OperationRun<MigrateResponse> {
       const known = deps.runner.find(requestId);
       return deferredRun(requestId, known === undefined ? begin(order, requestId) : Promise.resolve(known));
     },

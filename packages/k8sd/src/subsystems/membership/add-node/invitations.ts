@@ -175,7 +175,10 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
       recordAudit(audit, caller, { action: "invitation.revoke", details: {} }, revoked);
       await revoked;
     },
-    controller: { name: work, reconcile: (signal) => exclusive.run(work, signal, () => reconcile(signal)) },
+    controller: {
+      name: "serve-invitations",
+      reconcile: (signal) => exclusive.run(work, signal, () => reconcile(signal)),
+    },
     close: async () => {
       closing.abort();
       await exclusive.run(work, new AbortController().signal, async () => closeExcept(new Set()));

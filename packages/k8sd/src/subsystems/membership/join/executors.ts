@@ -5,15 +5,10 @@ import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { removeFiles } from "../../../core/node/create-files.ts";
 import { writeCertificates } from "../../../core/node/write-certificates.ts";
 import type { Executor, Executors, Step } from "../../../core/operations/plan.ts";
-import type { PeerClient } from "../../../core/peers/client.ts";
+import { peerClientOf } from "../../../core/peers/client.ts";
 import { type BootstrapDeps, createBootstrapExecutors } from "../bootstrap/executors.ts";
 import { joinDatastore, leaveDatastore } from "./datastore.ts";
 import type { JoinInput, JoinSecret, JoinStep } from "./plan.ts";
-
-export interface JoinDeps extends BootstrapDeps {
-  /** Connects to the cluster of the operation's input. */
-  readonly link: (input: JoinInput) => PeerClient;
-}
 
 /** A fifth of a reservation's lifetime. */
 const renewMs = 120_000;
@@ -22,7 +17,7 @@ const releaseMs = 15_000;
 /** Clock difference that is worth a warning. */
 const notableSkewMs = 5_000;
 
-export function createJoinExecutors(deps: JoinDeps): Executors<JoinStep, JoinInput, JoinSecret> {
+export function createJoinExecutors(deps: BootstrapDeps): Executors<JoinStep, JoinInput, JoinSecret> {
   const { host, log } = deps;
   const { "record-cluster": _record, "commit-node": _commit, ...shared } = createBootstrapExecutors(deps);
 
@@ -31,7 +26,7 @@ export function createJoinExecutors(deps: JoinDeps): Executors<JoinStep, JoinInp
     return {
       ...executor,
       run: async (step, context) => {
-        const link = deps.link(context.input);
+        const link = peerClientOf(context.input, deps);
         const renew = (): void => {
           link.advance("renew", context.signal).catch((error: unknown) => {
             // The last step fails with the cluster's reason if the reservation has expired.
@@ -60,13 +55,13 @@ export function createJoinExecutors(deps: JoinDeps): Executors<JoinStep, JoinInp
           context.progress({ done: 0, of: 1, note });
           log.warn({ skewMs: input.skewMs }, "Clock differs from the cluster's");
         }
-        await deps.link(input).advance("begin", context.signal);
+        await peerClientOf(input, deps).advance("begin", context.signal);
       },
       undo: async (_step, context) => {
         // The membership belongs to the original.
         if (deps.original() !== undefined) return;
         try {
-          await deps.link(context.input).advance("release", withDeadline(context.signal, releaseMs));
+          await peerClientOf(context.input, deps).advance("release", withDeadline(context.signal, releaseMs));
         } catch (error) {
           context.signal.throwIfAborted();
           log.warn({ error: errorText(error) }, "Cannot release the reservation, it expires by itself");
@@ -103,7 +98,7 @@ export function createJoinExecutors(deps: JoinDeps): Executors<JoinStep, JoinInp
     admit: {
       run: async (_step, context) => {
         const input = context.input;
-        await deps.link(input).advance("commit", context.signal);
+        await peerClientOf(input, deps).advance("commit", context.signal);
         const member = { id: input.nodeId, clusterId: input.clusterId, node: input };
         context.commit(() => deps.identity.commit(member, deps.now()));
         deps.runtime.resume();

@@ -5,7 +5,8 @@ import type { Logger } from "pino";
 import { readMachineNetwork } from "../../../core/host/machine-network.ts";
 import { decodeJoinToken } from "../../../core/ledger/join-token.ts";
 import type { NodeKey } from "../../../core/node/key.ts";
-import { type DeferredRun, oncePerRequest } from "../../../core/operations/deferred.ts";
+import type { Self } from "../../../core/node/record.ts";
+import { oncePerRequest } from "../../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import { startWhenIdle } from "../../../core/operations/start-when-idle.ts";
 import { createPeerClient, type PeerClient } from "../../../core/peers/client.ts";
@@ -23,8 +24,7 @@ export interface JoinStarterDeps extends JoinPrepareDeps {
   readonly now: () => number;
   /** Versions of the programs on this node. */
   readonly versions: (signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
-  /** Name of this node if it is a member. */
-  readonly memberName: () => string | undefined;
+  readonly identity: { read(): Self | undefined };
 }
 
 /** Upper limit of a caller's timeout. */
@@ -53,9 +53,9 @@ export function createJoin(deps: JoinStarterDeps) {
   async function begin(order: JoinOrder, requestId: string, tell: Tell): Promise<OperationRun | undefined> {
     const timeoutMs = Math.min(order.timeoutMs === 0 ? maxJoinMs : order.timeoutMs, maxJoinMs);
     const signal = AbortSignal.any([AbortSignal.timeout(timeoutMs), cancelled(requestId)]);
-    const wasMember = deps.memberName() !== undefined;
+    const wasMember = deps.identity.read() !== undefined;
     if (!wasMember) await awaitEarlier(requestId, tell, signal);
-    const member = deps.memberName();
+    const member = deps.identity.read()?.node.spec.name;
     if (member !== undefined) {
       // The earlier join has done what this one was asked to do.
       if (!wasMember && member === order.name) return undefined;
@@ -102,7 +102,7 @@ export function createJoin(deps: JoinStarterDeps) {
   }
 
   return {
-    join: (order: JoinOrder, { requestId }: { readonly requestId: string }): DeferredRun<Empty> =>
+    join: (order: JoinOrder, { requestId }: { readonly requestId: string }): OperationRun<Empty> =>
       runs.run(requestId, (tell) => begin(order, requestId, tell).finally(() => preparing.delete(requestId))),
 
     /** Cancels the earlier joins that this one waits for, too. Returns false when no join with this ID is being prepared. */

@@ -1,7 +1,6 @@
-import { parseVersion, type Version } from "@k8sd/lib/version.ts";
+import { maxKubeletLag, parseVersion, type Version } from "@k8sd/lib/version.ts";
 import type { Role } from "../../../core/components/component.ts";
 import type { MemberRecord } from "../../../core/ledger/records.ts";
-import { maxKubeletLag } from "../../upgrade/checks/compare-versions.ts";
 
 export interface VersionProblem {
   /** Completes "cannot join: …". */

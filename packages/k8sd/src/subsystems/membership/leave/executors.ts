@@ -23,7 +23,7 @@ export interface LeaveDeps extends Pick<NodeContext, "host" | "log" | "identity"
   readonly runner: Pick<Runner, "undoCompleted">;
   readonly forgetCluster: () => Promise<void>;
   /** Connects to another control plane. */
-  readonly link: () => Promise<PeerClient>;
+  readonly controlPlane: () => Promise<PeerClient>;
   /** Records in the ledger that this node is leaving; with force regardless of the other members. */
   readonly announce: (how: { readonly force: boolean }, signal: AbortSignal) => Promise<void>;
   readonly runtime: Pick<MemberRuntime, "pause" | "close">;
@@ -44,7 +44,7 @@ export function createLeaveExecutors(
   const { host, identity } = deps;
 
   async function awaitRemoval(deadlineMs: number, signal: AbortSignal): Promise<void> {
-    const link = await deps.link();
+    const link = await deps.controlPlane();
     const isOut = async (deadline: AbortSignal): Promise<true | undefined> => {
       const { state } = await link.membership(deadline);
       // An unknown node has been removed as well.

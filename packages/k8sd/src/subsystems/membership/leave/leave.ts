@@ -3,7 +3,7 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import { refuseLastControlPlane } from "../../../core/ledger/last-control-plane.ts";
 import type { Original } from "../../../core/node/context.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
-import { type DeferredRun, oncePerRequest } from "../../../core/operations/deferred.ts";
+import { oncePerRequest } from "../../../core/operations/deferred.ts";
 import type { OperationKind } from "../../../core/operations/plan.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
@@ -67,7 +67,7 @@ export function createLeave(deps: LeaveStarterDeps) {
 
   return {
     begin,
-    leave: (order: LeaveOrder, { requestId }: { readonly requestId: string }): DeferredRun<LeaveResponse> =>
+    leave: (order: LeaveOrder, { requestId }: { readonly requestId: string }): OperationRun<LeaveResponse> =>
       asked.run(requestId, () => begin(order, requestId)),
     /** Cleans up after the cluster has removed this node. */
     wasRemoved: async (requestId: string): Promise<OperationRun> => {

@@ -11,7 +11,7 @@ import type { Connections } from "../../../core/node/connections.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
 import { recordAudit, systemActor } from "../../../core/node-db/record-audit.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
-import type { DeferredRun } from "../../../core/operations/deferred.ts";
+import type { OperationRun } from "../../../core/operations/runner.ts";
 import type { PeerClient } from "../../../core/peers/client.ts";
 import { type DeadView, type DeadWatch, findLongDead, type LongDead } from "./find-dead-nodes.ts";
 import type { RemoveOrder } from "./remove.ts";
@@ -26,7 +26,7 @@ export interface DeadNodesDeps {
   readonly remove: (
     order: RemoveOrder,
     options: { readonly requestId: string },
-  ) => Pick<DeferredRun<unknown>, "result">;
+  ) => Pick<OperationRun<unknown>, "result">;
   readonly audit: Pick<Audit, "record">;
   readonly log: Logger;
 }

@@ -7,7 +7,7 @@ import { createLedger } from "../../../core/ledger/ledger.ts";
 import type { MemberRecord } from "../../../core/ledger/records.ts";
 import type { Connections } from "../../../core/node/connections.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
-import { type DeferredRun, oncePerRequest } from "../../../core/operations/deferred.ts";
+import { oncePerRequest } from "../../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import { startWhenIdle } from "../../../core/operations/start-when-idle.ts";
 import { checkQuorumWithout, findLostQuorum } from "./etcd-quorum.ts";
@@ -126,7 +126,7 @@ export function createRemove(deps: RemoveDeps) {
   }
 
   const asked = oncePerRequest<Empty>(deps.runner, () => ({}));
-  return (order: RemoveOrder, { requestId }: { readonly requestId: string }): DeferredRun<Empty> =>
+  return (order: RemoveOrder, { requestId }: { readonly requestId: string }): OperationRun<Empty> =>
     asked.run(requestId, (tell) => begin(order, requestId, tell));
 }
 

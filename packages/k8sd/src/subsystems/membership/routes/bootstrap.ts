@@ -3,8 +3,9 @@ import { type AppError, errorReport } from "@k8sd/lib/app-error.ts";
 import { toMs } from "@k8sd/lib/duration.ts";
 import { cleanHostname } from "../../../core/config/hostname.ts";
 import { parseBootstrapConfig } from "../../../core/config/user-files.ts";
-import { answers, starts } from "../../../core/http/endpoint.ts";
-import { type FailureRule, HttpError, orBadRequest } from "../../../core/http/errors.ts";
+import { type Endpoint, starts } from "../../../core/http/endpoint.ts";
+import { type FailureRule, orBadRequest } from "../../../core/http/errors.ts";
+import type { MembershipApi } from "../api.ts";
 import type { BootstrapOrder } from "../bootstrap/prepare.ts";
 
 /** The contract answers every failure of a bootstrap with 400. */
@@ -24,20 +25,13 @@ function bootstrapFailureText(error: AppError): string {
   }
 }
 
-export const cluster = [
-  answers("clusterStatus", async ({ domain, signal }) => {
-    if (domain.databaseStatus() !== "Database is online") throw new HttpError(503, "daemon not yet initialized");
-    return { status: await domain.clusterStatus(signal) };
-  }),
-
-  answers("featureStates", ({ domain, signal }) => domain.featureStates(signal)),
-
-  answers("nodeView", async ({ domain, signal }) => ({ status: await domain.clusterStatus(signal) })),
-
-  starts("bootstrap", ({ domain, requestId }, request) => domain.bootstrap(toOrder(request), { requestId }), {
-    failure: bootstrapFailure,
-  }),
-];
+export function bootstrapRoutes(api: Pick<MembershipApi, "bootstrap">): readonly Endpoint[] {
+  return [
+    starts("bootstrap", ({ requestId }, request) => api.bootstrap(toOrder(request), { requestId }), {
+      failure: bootstrapFailure,
+    }),
+  ];
+}
 
 function toOrder({ name, address, config, timeout }: BootstrapRequest): BootstrapOrder {
   return orBadRequest(() => ({

@@ -4,9 +4,10 @@ import { toMs } from "@k8sd/lib/duration.ts";
 import { z } from "zod";
 import { cleanHostname } from "../../../core/config/hostname.ts";
 import { parseText } from "../../../core/config/read-document.ts";
-import { answers, starts } from "../../../core/http/endpoint.ts";
+import { answers, type Endpoint, starts } from "../../../core/http/endpoint.ts";
 import { type FailureRule, HttpError, orBadRequest } from "../../../core/http/errors.ts";
 import { isWorkerToken } from "../../../core/ledger/join-token.ts";
+import type { MembershipApi } from "../api.ts";
 import type { JoinOrder } from "../join/prepare.ts";
 import type { RemoveOrder } from "../remove/remove.ts";
 
@@ -33,60 +34,54 @@ const toRemoveOrder = ({ name, force, timeout }: RemoveNodeRequest): RemoveOrder
   return { name, force, timeoutMs: toMs(timeout) };
 };
 
-export const members = [
-  starts("removeNode", ({ domain, requestId }, request) => domain.removeNode(toRemoveOrder(request), { requestId }), {
-    failure: removeFailure,
-  }),
+export function memberRoutes(api: MembershipApi): readonly Endpoint[] {
+  return [
+    starts("removeNode", ({ requestId }, request) => api.removal.remove(toRemoveOrder(request), { requestId }), {
+      failure: removeFailure,
+    }),
 
-  starts(
-    "capiRemoveNode",
-    ({ domain, requestId }, request) => domain.removeNode(toRemoveOrder(request), { requestId }),
-    { failure: removeFailure },
-  ),
+    starts("capiRemoveNode", ({ requestId }, request) => api.removal.remove(toRemoveOrder(request), { requestId }), {
+      failure: removeFailure,
+    }),
 
-  starts(
-    "leave",
-    ({ domain, requestId }, { force, timeout }) => domain.leave({ force, timeoutMs: toMs(timeout) }, { requestId }),
-    { failure: leaveFailure },
-  ),
+    starts(
+      "leave",
+      ({ requestId }, { force, timeout }) => api.removal.leave({ force, timeoutMs: toMs(timeout) }, { requestId }),
+      { failure: leaveFailure },
+    ),
 
-  answers("ownMembership", async ({ domain, caller, signal }) => domain.members.membership(caller, signal)),
+    answers("ownMembership", async ({ caller, signal }) => api.members.membership(caller, signal)),
 
-  // Its Pods would have no network, because Canonical Kubernetes' own k8sd does not set up the one of this cluster.
-  answers("workerInfo", () =>
-    Promise.reject(
-      new HttpError(
-        501,
-        "this cluster takes only workers with its own k8sd. Install the package of its control planes",
+    // Its Pods would have no network, because Canonical Kubernetes' own k8sd does not set up the one of this cluster.
+    answers("workerInfo", () =>
+      Promise.reject(
+        new HttpError(
+          501,
+          "this cluster takes only workers with its own k8sd. Install the package of its control planes",
+        ),
       ),
     ),
-  ),
 
-  starts("join", ({ domain, requestId }, request) => domain.join(toOrder(request), { requestId }), {
-    failure: joinFailure,
-  }),
+    starts("join", ({ requestId }, request) => api.join.join(toOrder(request), { requestId }), {
+      failure: joinFailure,
+    }),
 
-  answers("deadMembers", async ({ domain }) => domain.deadMembers()),
+    answers("deadMembers", async () => api.deadNodes.dead()),
 
-  answers("listMembers", async ({ domain, signal }) => domain.members.list(signal)),
+    answers("listMembers", async ({ signal }) => api.members.list(signal)),
 
-  answers("prepareMember", async ({ domain, caller, signal }, request) =>
-    domain.members.prepare(request, caller, signal),
-  ),
+    answers("prepareMember", async ({ caller, signal }, request) => api.members.prepare(request, caller, signal)),
 
-  answers("checkPorts", async ({ domain, caller, signal }, request) =>
-    domain.members.checkPorts(request, caller, signal),
-  ),
+    answers("checkPorts", async ({ caller, signal }, request) => api.members.checkPorts(request, caller, signal)),
 
-  answers("reserveMember", async ({ domain, caller, signal }, request) =>
-    domain.members.reserve(request, caller, signal),
-  ),
+    answers("reserveMember", async ({ caller, signal }, request) => api.members.reserve(request, caller, signal)),
 
-  answers("advanceMember", async ({ domain, caller, signal }, request) => {
-    await domain.members.advance(request, caller, signal);
-    return {};
-  }),
-];
+    answers("advanceMember", async ({ caller, signal }, request) => {
+      await api.members.advance(request, caller, signal);
+      return {};
+    }),
+  ];
+}
 
 function toOrder({ name, address, token, config, timeout }: JoinRequest): JoinOrder {
   checkSyntax(config);

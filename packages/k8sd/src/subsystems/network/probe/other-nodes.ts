@@ -3,7 +3,7 @@ import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { nodeReadiness } from "../../../core/kube/node-readiness.ts";
 import { nodes } from "../../../core/kube/resources.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
-import { probeAnnotation } from "../../status/publish-node-state.ts";
+import { probeAnnotation } from "./pod-probe.ts";
 
 export interface OtherProbe {
   /** Name of the node. */

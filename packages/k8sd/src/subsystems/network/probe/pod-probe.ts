@@ -8,6 +8,9 @@ import { removeNamespace } from "../../../core/host/containers.ts";
 import type { Host } from "../../../core/host/host.ts";
 import { reservedAddresses } from "../cni/reserved-addresses.ts";
 
+/** Addresses of the node's probe in the Pods' network, separated by commas. */
+export const probeAnnotation = "k8sd.io/pod-probe";
+
 type Machine = Pick<Host, "run" | "paths">;
 
 /** Names of the two network namespaces, and the IDs with which their addresses are reserved. */

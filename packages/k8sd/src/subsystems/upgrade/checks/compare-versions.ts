@@ -1,4 +1,4 @@
-import { compareVersions, parseVersion } from "@k8sd/lib/version.ts";
+import { compareVersions, maxKubeletLag, parseVersion } from "@k8sd/lib/version.ts";
 import type { Role } from "../../../core/components/component.ts";
 import type { Release } from "../../../core/ledger/upgrade-records.ts";
 
@@ -8,9 +8,6 @@ export interface Obstacle {
 }
 
 type Versions = Pick<Release, "k8sd" | "kubernetes">;
-
-/** Kubernetes supports kubelets that are up to this many minor versions older than the API server. */
-export const maxKubeletLag = 3;
 
 /** Negative when `a` is the older release. */
 export function compareReleases(a: Versions, b: Versions): number {

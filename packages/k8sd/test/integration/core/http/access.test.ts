@@ -1,26 +1,24 @@
 import { Agent } from "node:https";
 import { type EndpointSpec, endpoints } from "@k8sd/api-types";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Domain } from "../../../../src/daemon/daemon-api.ts";
-import { routes } from "../../../../src/daemon/subsystems.ts";
-import { call, fakeDomain, keyOf, keyPair, type Server, serve } from "./fixtures.ts";
+import { call, type Fakes, fakes, keyOf, keyPair, type Server, serve } from "./fixtures.ts";
 
 const member = keyPair("n1");
 const worker = keyPair("w1");
 const stranger = keyPair("n2");
 const longAgo = keyPair("old", new Date(Date.now() - 10 * 86_400_000));
-const now: { domain: Domain } = { domain: fakeDomain() };
+const now: { apis: Fakes } = { apis: fakes() };
 let server: Server;
 
 beforeAll(async () => {
-  // Every call uses the current domain, so that all tests share one server.
-  const domain = new Proxy({} as Domain, { get: (_target, key) => Reflect.get(now.domain, key) });
-  server = await serve(domain, { pair: member });
+  // Every call uses the current fakes, so that all tests share one server.
+  const apis = new Proxy({} as Fakes, { get: (_target, key) => Reflect.get(now.apis, key) });
+  server = await serve(apis, { pair: member });
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
-const trusting = (change: Partial<Domain> = {}) =>
-  fakeDomain({
+const trusting = (change: Partial<Fakes> = {}) =>
+  fakes({
     identity: () => ({ name: "n1", address: server.tls.address }),
     trustedKeys: () => new Set([keyOf(member.cert), keyOf(longAgo.cert)]),
     workerKeys: () => new Set([keyOf(worker.cert)]),
@@ -43,7 +41,7 @@ describe("access to each endpoint", () => {
   const rows = Object.entries(endpoints) as [string, EndpointSpec][];
 
   test.each(rows)("%s: before the bootstrap", async (_name, spec) => {
-    now.domain = trusting({ databaseStatus: () => "Database is not yet initialized" });
+    now.apis = trusting({ databaseStatus: () => "Database is not yet initialized" });
     for (const caller of callers) {
       const { status, json } = await ask(caller, spec);
       const refused = status === 503 && json.error === "Database is not yet initialized";
@@ -52,7 +50,7 @@ describe("access to each endpoint", () => {
   });
 
   test.each(rows)("%s: allowed clients", async (_name, spec) => {
-    now.domain = trusting();
+    now.apis = trusting();
     for (const caller of callers) {
       const { status, json } = await ask(caller, spec);
       if (spec.access.endsWith("-token")) expect(status, caller).toBe(401);
@@ -65,16 +63,10 @@ describe("access to each endpoint", () => {
   });
 
   test.each(rows)("%s: on a worker", async (_name, spec) => {
-    now.domain = trusting({ isWorker: () => true });
+    now.apis = trusting({ isWorker: () => true });
     const { status, json } = await ask("unix", spec);
     const refused = status === 403 && json.error === "this action is restricted on workers";
     expect(refused).toBe(["trusted-control-plane", "monitoring"].includes(spec.access));
-  });
-
-  test("has a handler for every endpoint", () => {
-    const named = (all: readonly Pick<EndpointSpec, "method" | "path">[]) =>
-      all.map(({ method, path }) => `${method} ${path}`).toSorted();
-    expect(named(routes)).toEqual(named(rows.map(([, spec]) => spec)));
   });
 });
 
@@ -82,25 +74,25 @@ describe("trust over TLS", () => {
   const path = "/1.0/k8sd/node";
 
   test("requires the node's own address as Host", async () => {
-    now.domain = trusting();
+    now.apis = trusting();
     const port = server.tls.address.split(":")[1];
     for (const host of [`localhost:${port}`, "127.0.0.1", "n1", "[2001:0db8::1]:6400", "a b"]) {
       const { status } = await call(server.tls.address, "GET", path, { client: member, headers: { host } });
       expect(status, host).toBe(403);
     }
-    now.domain = trusting({ identity: () => ({ name: "n1", address: "[fe80::1%eth0]:6400" }) });
+    now.apis = trusting({ identity: () => ({ name: "n1", address: "[fe80::1%eth0]:6400" }) });
     const headers = { host: "[fe80::1]:6400" };
     expect((await call(server.tls.address, "GET", path, { client: member, headers })).status).toBe(200);
   });
 
   test("ends when the certificate expires", async () => {
-    now.domain = trusting();
+    now.apis = trusting();
     expect((await call(server.tls.address, "GET", path, { client: longAgo })).status).toBe(403);
   });
 
   test("is checked again on a resumed TLS session", async () => {
     let members = [keyOf(member.cert)];
-    now.domain = trusting({ trustedKeys: () => new Set(members) });
+    now.apis = trusting({ trustedKeys: () => new Set(members) });
     const agent = new Agent({ keepAlive: false, maxCachedSessions: 10 });
     const ask = () => call(server.tls.address, "GET", path, { client: member, agent });
     expect(await ask()).toMatchObject({ status: 200, resumed: false });
@@ -111,12 +103,12 @@ describe("trust over TLS", () => {
   });
 
   test("ends when the member is removed", async () => {
-    now.domain = trusting({ trustedKeys: () => new Set() });
+    now.apis = trusting({ trustedKeys: () => new Set() });
     expect((await call(server.tls.address, "GET", path, { client: member })).status).toBe(403);
   });
 
   test("is denied without details when the members' keys cannot be read", async () => {
-    now.domain = trusting({
+    now.apis = trusting({
       trustedKeys: () => {
         throw new Error("secret path /x");
       },
@@ -127,7 +119,7 @@ describe("trust over TLS", () => {
   });
 
   test("does not exist on a node without an address", async () => {
-    now.domain = trusting({ identity: () => ({ name: "n1", address: "" }) });
+    now.apis = trusting({ identity: () => ({ name: "n1", address: "" }) });
     expect((await call(server.tls.address, "GET", path, { client: member, headers: { host: "" } })).status).toBe(403);
   });
 });
@@ -135,13 +127,10 @@ describe("trust over TLS", () => {
 describe("metrics", () => {
   test("require a token of a user in the group system:monitoring", async () => {
     const users: Record<string, string[]> = { prometheus: ["system:monitoring"], ann: ["dev"] };
-    now.domain = trusting({
-      authTokens: {
-        ...fakeDomain().authTokens,
-        check: async (token) => {
-          const groups = users[token];
-          return groups && { username: token, groups };
-        },
+    now.apis = trusting({
+      checkToken: async (token) => {
+        const groups = users[token];
+        return groups && { username: token, groups };
       },
     });
     const read = async (authorization: string) => {
@@ -160,16 +149,16 @@ describe("metrics", () => {
 
 describe("order of checks", () => {
   test("is: initialisation, authentication, method, trust", async () => {
-    now.domain = trusting({ databaseStatus: () => "Database is still starting" });
+    now.apis = trusting({ databaseStatus: () => "Database is still starting" });
     const put = (caller: "unix" | "nobody") => ask(caller, { method: "PUT", path: "/1.0/k8sd/node" });
     expect((await put("nobody")).json.error).toBe("Database is still starting");
-    now.domain = trusting();
+    now.apis = trusting();
     expect((await put("nobody")).status).toBe(501);
     expect((await ask("nobody", { method: "GET", path: "/1.0/k8sd/node" })).status).toBe(403);
   });
 
   test("ends with an error when the worker mark cannot be read", async () => {
-    now.domain = trusting({
+    now.apis = trusting({
       isWorker: () => {
         throw new Error("EACCES");
       },
@@ -179,7 +168,7 @@ describe("order of checks", () => {
   });
 
   test("refuses the contract's status on a worker, and answers the one of 'k8s status'", async () => {
-    now.domain = trusting({ isWorker: () => true });
+    now.apis = trusting({ isWorker: () => true });
     const { status, json } = await ask("unix", { method: "GET", path: "/1.0/k8sd/cluster" });
     expect([status, json.error]).toEqual([403, "this action is restricted on workers"]);
     expect((await ask("unix", { method: "GET", path: "/1.0/k8sd/status" })).status).toBe(200);

@@ -2,8 +2,8 @@ import { type IncomingMessage, request } from "node:http";
 import type { OperationEvent } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { describe, expect, test } from "vitest";
-import type { Domain, OperationRun } from "../../../../src/daemon/daemon-api.ts";
-import { call, fakeDomain, run, serve } from "./fixtures.ts";
+import type { OperationRun } from "../../../../src/core/operations/runner.ts";
+import { call, type Fakes, fakes, run, serve } from "./fixtures.ts";
 
 const accept = { accept: "text/event-stream" };
 const order = { name: "n1", address: "10.0.0.1:6400" };
@@ -46,7 +46,7 @@ function held() {
 describe("event stream of an operation", () => {
   test("contains its steps and then the envelope of the plain answer", async () => {
     const bootstrap = () => run([step(1, "started"), step(1, "done"), step(2, "started")], { name: "n1" });
-    await using server = await serve(fakeDomain({ bootstrap }));
+    await using server = await serve(fakes({ bootstrap }));
     const plain = await call(server.socket, "POST", "/1.0/k8sd/cluster", { body: order });
     const { status, headers, text } = await call(server.socket, "POST", "/1.0/k8sd/cluster", {
       body: order,
@@ -63,7 +63,7 @@ describe("event stream of an operation", () => {
 
   test("ends with the error in the contract's text", async () => {
     const bootstrap = () => run([step(1, "failed")], Promise.reject(new AppError("timeout", "cannot start etcd")));
-    await using server = await serve(fakeDomain({ bootstrap }));
+    await using server = await serve(fakes({ bootstrap }));
     const { text } = await call(server.socket, "POST", "/1.0/k8sd/cluster", { body: order, headers: accept });
     expect(parse(text).at(-1)).toEqual({
       event: "result",
@@ -76,17 +76,17 @@ describe("event stream of an operation", () => {
   });
 
   test("is a plain error when the operation does not start", async () => {
-    const bootstrap: Domain["bootstrap"] = () => {
+    const bootstrap: Fakes["bootstrap"] = () => {
       throw new AppError("already-initialised", "x");
     };
-    await using server = await serve(fakeDomain({ bootstrap }));
+    await using server = await serve(fakes({ bootstrap }));
     const { status, json } = await call(server.socket, "POST", "/1.0/k8sd/cluster", { body: order, headers: accept });
     expect([status, json.error]).toEqual([400, "cluster is already bootstrapped"]);
   });
 
   test("delivers events immediately", async () => {
     const { operation, result, more } = held();
-    await using server = await serve(fakeDomain({ bootstrap: () => operation }));
+    await using server = await serve(fakes({ bootstrap: () => operation }));
     const response = await open(server.socket);
     let text = "";
     response.on("data", (chunk) => {
@@ -103,7 +103,7 @@ describe("event stream of an operation", () => {
     const { operation, result, more } = held();
     let finished = false;
     const bootstrap = () => operation;
-    await using server = await serve(fakeDomain({ bootstrap }));
+    await using server = await serve(fakes({ bootstrap }));
     const response = await open(server.socket);
     response.destroy();
     more.resolve();
@@ -124,7 +124,7 @@ describe("operations", () => {
     "request-id": "r",
     "started-at": "2026-01-01T00:00:00Z",
   };
-  const operations: Domain["operations"] = {
+  const operations: Fakes["operations"] = {
     list: () => [operation],
     get: (id) => (id === "op-1" ? { operation, events: [step(1, "done")] } : undefined),
     follow: (id) => (id === "op-1" ? run([step(1, "done")], { name: "n1" }) : undefined),
@@ -132,7 +132,7 @@ describe("operations", () => {
   };
 
   test("can be listed, read and followed", async () => {
-    await using server = await serve(fakeDomain({ operations }));
+    await using server = await serve(fakes({ operations }));
     expect((await call(server.socket, "GET", "/1.0/k8sd/operations")).json.metadata).toEqual({
       operations: [operation],
     });
@@ -143,7 +143,7 @@ describe("operations", () => {
   });
 
   test("answer 404 for an unknown ID, also as a stream", async () => {
-    await using server = await serve(fakeDomain({ operations }));
+    await using server = await serve(fakes({ operations }));
     for (const headers of [{}, accept]) {
       const { status, json } = await call(server.socket, "GET", "/1.0/k8sd/operations/x", { headers });
       expect([status, json.error]).toEqual([404, expect.stringContaining('cannot find operation "x"')]);
@@ -153,7 +153,7 @@ describe("operations", () => {
 
   test("can be cancelled until they have ended", async () => {
     let over = true;
-    await using server = await serve(fakeDomain({ operations: { ...operations, cancel: () => !over } }));
+    await using server = await serve(fakes({ operations: { ...operations, cancel: () => !over } }));
     const cancel = async () => (await call(server.socket, "DELETE", "/1.0/k8sd/operations/op-1")).status;
     expect(await cancel()).toBe(409);
     over = false;

@@ -5,15 +5,29 @@ import { type Agent, request as requestHttps } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TLSSocket } from "node:tls";
-import type { ClusterStatus, Envelope, OperationEvent } from "@k8sd/api-types";
+import { type ClusterStatus, type EndpointName, type Envelope, endpoints, type OperationEvent } from "@k8sd/api-types";
 import { pino } from "pino";
 import { createHttpApp } from "../../../../src/core/http/app.ts";
+import { answersText, type Endpoint } from "../../../../src/core/http/endpoint.ts";
+import type { Gatekeeper } from "../../../../src/core/http/gatekeeper.ts";
 import { type Listener, listenTls, listenUnix, type TlsKeyPair } from "../../../../src/core/http/listeners.ts";
 import { createRequestMetrics } from "../../../../src/core/http/request-metrics.ts";
+import type { OperationsApi } from "../../../../src/core/operations/api.ts";
+import type { OperationRun } from "../../../../src/core/operations/runner.ts";
 import { selfSign } from "../../../../src/core/pki/certificate.ts";
 import { generateKey, keyFingerprint, privateKeyPem } from "../../../../src/core/pki/keys.ts";
-import type { Domain, OperationRun } from "../../../../src/daemon/daemon-api.ts";
-import { routes } from "../../../../src/daemon/subsystems.ts";
+import { operationRoutes } from "../../../../src/daemon/routes/operations.ts";
+import { type ServerState, serverRoutes } from "../../../../src/daemon/routes/server.ts";
+import type { AuthApi } from "../../../../src/subsystems/auth/api.ts";
+import { capiRoutes } from "../../../../src/subsystems/auth/capi-routes.ts";
+import { tokenRoutes } from "../../../../src/subsystems/auth/token-routes.ts";
+import { webhookRoutes } from "../../../../src/subsystems/auth/webhook-routes.ts";
+import type { ConfigurationApi } from "../../../../src/subsystems/configuration/api.ts";
+import { configurationRoutes } from "../../../../src/subsystems/configuration/routes.ts";
+import type { MembershipApi } from "../../../../src/subsystems/membership/api.ts";
+import { bootstrapRoutes } from "../../../../src/subsystems/membership/routes/bootstrap.ts";
+import type { StatusApi } from "../../../../src/subsystems/status/api.ts";
+import { statusRoutes } from "../../../../src/subsystems/status/routes.ts";
 
 export const sha256 = (text: string | Uint8Array) => createHash("sha256").update(text).digest();
 export const fingerprint = (pem: string) => sha256(new X509Certificate(pem).raw).toString("hex");
@@ -47,154 +61,62 @@ export const clusterStatus: ClusterStatus = {
   "local-storage": featureStatus,
 };
 
-/** A domain whose methods answer immediately. Tests replace some of them. */
-export function fakeDomain(change: Partial<Domain> = {}): Domain {
+/** What the server and the routes that these tests call are built from. */
+export type Fakes = Gatekeeper &
+  ServerState &
+  AuthApi &
+  ConfigurationApi &
+  Pick<StatusApi, "clusterStatus" | "localNode"> &
+  Pick<MembershipApi, "bootstrap"> & {
+    readonly operations: OperationsApi;
+    /** Replace the stand-ins of their endpoints. */
+    readonly routes: readonly Endpoint[];
+  };
+
+/** APIs that respond immediately. Tests replace some of their methods. */
+export function fakes(change: Partial<Fakes> = {}): Fakes {
   return {
     databaseStatus: () => "Database is online",
     ready: () => true,
-    workerKeys: () => new Set(),
+    metrics: async () => "k8sd_datastore_up 1\n",
     identity: () => ({ name: "n1", address: "" }),
     isWorker: () => false,
     trustedKeys: () => new Set(),
+    workerKeys: () => new Set(),
     isMember: () => false,
     headerTokenHash: async (header) => sha256(`${header}-secret`),
+    createToken: async ({ username }) => `token::${username}`,
+    revokeToken: async () => {},
+    checkToken: async (token) => (token === "good" ? { username: "ann", groups: ["dev"] } : undefined),
+    setCapiAuthToken: async () => {},
     clusterStatus: async () => clusterStatus,
-    featureStates: async () => ({}),
     localNode: async () => ({ status: { name: "n1", "cluster-role": "control-plane" }, taints: [""] }),
-    nodeHistory: () => ({ times: [], "commit-ms": [], "api-ms": [], memory: [], disk: [], "unreachable-nodes": [] }),
-    nodeVersions: async () => ({ nodes: [{ name: "n1", k8sd: "1.0.0" }] }),
-    mesh: async () => ({ running: false, replica: { epoch: 0, revision: 0 }, peers: [] }),
-    meshLinks: async () => ({ nodes: [] }),
     bootstrap: () => run([], { name: "n1", address: "10.0.0.1:6400" }),
     kubeconfig: async (server) => `server: ${server}`,
     clusterConfig: async () => ({ status: {}, datastore: { type: "sqlite" } }),
     configure: () => run([], {}),
-    setCapiAuthToken: async () => {},
-    authTokens: {
-      create: async ({ username }) => `token::${username}`,
-      revoke: async () => {},
-      check: async (token) => (token === "good" ? { username: "ann", groups: ["dev"] } : undefined),
-    },
-    join: () => run([], {}),
-    deadMembers: () => ({ members: [] }),
-    removeNode: () => run([], {}),
-    leave: () => run([], {}),
-    members: {
-      list: async () => ({ members: [], "api-servers": [] }),
-      prepare: async () => ({ ready: true, events: [] }),
-      checkPorts: async () => ({ from: "n1", closed: [], needed: [] }),
-      reserve: async ({ name }, { key = "" }) => ({
-        id: `${name}:${key}`,
-        cluster: { id: "c1", epoch: 1 },
-        incarnation: 1,
-        config: {},
-        "pod-cidrs": [],
-        members: [],
-        "api-servers": [],
-        pki: {},
-        now: 0,
-      }),
-      advance: async () => {},
-      membership: async () => ({ state: "unknown", epoch: 1, incarnation: 0 }),
-    },
-    address: {
-      setAddress: () => run([], { name: "n1", address: "10.0.0.1:6400", addresses: ["10.0.0.1"], peers: {} }),
-    },
-    certificates: {
-      request: async () => ({ request: "" }),
-      signForWorker: async () => ({ pki: {} }),
-      status: async () => ({
-        certificates: [
-          {
-            name: "apiserver",
-            expires: "2027-08-21T10:00:00Z",
-            "certificate-authority": "ca",
-            "externally-managed": false,
-          },
-        ],
-        "certificate-authorities": [{ name: "ca", expires: "2046-08-21T10:00:00Z", "externally-managed": false }],
-      }),
-      approve: async () => {},
-      metrics: async () => "",
-      plan: () => ({ seconds: 2n ** 62n + 1n, "certificate-signing-requests": null }),
-      run: async () => ({ "expiration-seconds": 1 }),
-      update: async () => {},
-    },
-    authorities: {
-      state: async () => ({ phase: "none", "waiting-for": [], external: [] }),
-      rotate: async () => ({ phase: "trust", "waiting-for": [], external: [] }),
-      forWorker: async () => ({ changing: false, pki: {} }),
-    },
-    moves: { move: async () => ({ pki: {} }), moved: async () => {} },
-    recovery: {
-      epoch: () => ({ id: "id", name: "n1", cluster: { id: "c1", epoch: 1 }, rejoining: false }),
-      copy: async () => {
-        throw new Error("not used by tests");
-      },
-      plan: async () => {
-        throw new Error("not used by tests");
-      },
-      recover: () => run([], { epoch: 2, backup: "", rejoin: [] }),
-    },
-    snapshots: {
-      createKey: async () => ({ key: "k", id: "0" }),
-      list: async ({ directory }) => ({ directory, snapshots: [] }),
-      save: ({ directory }) => run([], { name: "s", path: `${directory}/s`, bytes: 1 }),
-      fetch: ({ name, directory }) => run([], { name, path: `${directory}/${name}`, bytes: 1 }),
-      store: async () => ({}),
-      setStore: async () => {},
-      schedule: async () => ({}),
-      setSchedule: async () => {},
-      planRestore: async () => {
-        throw new Error("not used by tests");
-      },
-      restore: ({ name }) => run([], { node: name, epoch: 2 }),
-    },
-    joinTokens: {
-      create: async ({ role, name }) => `${role}:${name}`,
-      list: async () => [],
-      revoke: async () => {},
-    },
-    sealKey: {
-      rotate: async () => ({ id: "a", "waiting-for": [] }),
-      keysFor: async () => ({ keys: [] }),
-    },
-    migration: {
-      report: async () => ({ engine: "sqlite", endpoints: [], alarms: [], members: [] }),
-      metrics: async () => "k8sd_datastore_up 1\n",
-      migrate: ({ to }) => run([], { from: "sqlite", to }),
-    },
-    daemonMetrics: async () => "",
-    upgrade: {
-      plan: async () => ({ nodes: [], problems: [] }),
-      status: async () => ({ phase: "none", nodes: [] }),
-      apply: () => run([], { phase: "running", nodes: [] }),
-      setPaused: async () => ({ phase: "none", nodes: [] }),
-      abort: async () => ({ phase: "none", nodes: [] }),
-      report: async () => ({ active: false }),
-    },
-    images: {
-      list: async () => ({ archives: [] }),
-      import: () => run([], { archives: [] }),
-      remove: async () => {},
-      file: async () => "/dev/null",
-      report: async () => ({ archives: [] }),
-    },
-    audit: () => [{ at: 0, actor: "root", action: "cluster.configure", outcome: "ok", details: { source: "unix" } }],
-    invitations: { create: async ({ token }) => ({ token, check: "", addresses: [] }), revoke: async () => {} },
-    agentApi: {
-      status: () => ({ enabled: false }),
-      set: async () => ({ enabled: false }),
-      credentials: async () => ({ certificate: "", key: "", ca: "" }),
-      revoke: async () => {},
-    },
-    snap: {
-      refresh: async (target) => JSON.stringify(target),
-      status: async () => ({ status: "Doing", completed: false, errorMessage: "" }),
-    },
     operations: { list: () => [], get: () => undefined, follow: () => undefined, cancel: () => false },
+    routes: [],
     ...change,
   };
+}
+
+/** The real routes over the fakes, then a stand-in with the table's access rules for each endpoint. The first route wins. */
+function routesOf(apis: Fakes): readonly Endpoint[] {
+  return [
+    ...apis.routes,
+    ...serverRoutes(apis),
+    ...operationRoutes(apis.operations),
+    ...tokenRoutes(apis),
+    ...webhookRoutes(apis),
+    ...capiRoutes(apis),
+    ...configurationRoutes(apis),
+    ...bootstrapRoutes(apis),
+    ...statusRoutes({ clusterStatus: apis.clusterStatus, localNode: apis.localNode } as StatusApi, apis).filter(
+      ({ path }) => /\/(cluster|status|node)$/.test(path),
+    ),
+    ...(Object.keys(endpoints) as EndpointName[]).map((name) => answersText(name, "text/plain", async () => name)),
+  ];
 }
 
 export function run<R>(events: OperationEvent[], result: R | Promise<R>): OperationRun<R> {
@@ -214,13 +136,13 @@ export interface Server extends AsyncDisposable {
 }
 
 /** Serves the API on a unix socket and a TLS port. */
-export async function serve(domain: Domain, o: { pair?: TlsKeyPair; requestTimeoutMs?: number } = {}): Promise<Server> {
+export async function serve(apis: Fakes, o: { pair?: TlsKeyPair; requestTimeoutMs?: number } = {}): Promise<Server> {
   const directory = await mkdtemp(join(tmpdir(), "http-"));
   const closing = new AbortController();
   const options = o.requestTimeoutMs === undefined ? {} : { requestTimeoutMs: o.requestTimeoutMs };
   const app = createHttpApp(options, {
-    rows: routes,
-    domain,
+    rows: routesOf(apis),
+    gatekeeper: apis,
     log: pino({ level: "silent" }),
     closing: closing.signal,
     now: Date.now,

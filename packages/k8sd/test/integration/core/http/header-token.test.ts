@@ -7,7 +7,7 @@ import { createHttpApp } from "../../../../src/core/http/app.ts";
 import type { Endpoint } from "../../../../src/core/http/endpoint.ts";
 import { listenUnix } from "../../../../src/core/http/listeners.ts";
 import { createRequestMetrics } from "../../../../src/core/http/request-metrics.ts";
-import { call, fakeDomain } from "./fixtures.ts";
+import { call, fakes } from "./fixtures.ts";
 
 /** An endpoint that requires a header token. */
 const row = (access: "capi-auth-token" | "node-token"): Endpoint => ({
@@ -20,13 +20,13 @@ const row = (access: "capi-auth-token" | "node-token"): Endpoint => ({
   handle: async () => ({}),
 });
 
-async function listen(headerTokenHash = fakeDomain().headerTokenHash) {
+async function listen(headerTokenHash = fakes().headerTokenHash) {
   const directory = await mkdtemp(join(tmpdir(), "http-"));
   const app = createHttpApp(
     {},
     {
       rows: [row("capi-auth-token"), row("node-token")],
-      domain: fakeDomain({ headerTokenHash }),
+      gatekeeper: fakes({ headerTokenHash }),
       log: pino({ level: "silent" }),
       closing: new AbortController().signal,
       now: Date.now,

@@ -2,15 +2,15 @@ import type { UpgradeStatus } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { describe, expect, test } from "vitest";
 import { openNodeDb } from "../../../../src/core/node-db/node-db.ts";
-import type { Domain } from "../../../../src/daemon/daemon-api.ts";
 import type { AgentMethodName } from "../../../../src/subsystems/agent-api/methods.ts";
 import { createAgentService } from "../../../../src/subsystems/agent-api/service.ts";
 import { type AgentCluster, createAgentApiStore } from "../../../../src/subsystems/agent-api/store.ts";
+import type { AgentUses } from "../../../../src/subsystems/agent-api/uses.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
-import { fakeDomain, run } from "../../core/http/fixtures.ts";
+import { fakes, run } from "../../core/http/fixtures.ts";
 
 /** The calls on a node that runs Kubernetes 1.36.3. */
-function serviceOf(change: Partial<Domain>, wishes?: AgentCluster) {
+function serviceOf(change: Partial<AgentUses>, wishes?: AgentCluster) {
   const store = createAgentApiStore(openNodeDb(":memory:"));
   if (wishes !== undefined) store.write("cluster", wishes);
   const patches: object[] = [];
@@ -19,9 +19,10 @@ function serviceOf(change: Partial<Domain>, wishes?: AgentCluster) {
     get: async () => ({ spec: {} }),
     patch: async (_resource: unknown, _ref: unknown, patch: object) => void patches.push(patch),
   };
-  const domain = fakeDomain(change);
+  const apis = fakes();
+  const upgrade = { status: async () => ({ phase: "none", nodes: [] }) };
   const service = createAgentService({
-    domain: () => domain,
+    uses: { operations: apis.operations, configuration: apis, status: apis, upgrade, ...change },
     store,
     identity: { read: () => ({ id: "n1", clusterId: "c1", node: aBootstrapInput({ kubernetes: true }) }) },
     versions: async () => {
@@ -68,9 +69,8 @@ describe("the agent API on a node with Kubernetes", () => {
   });
 
   test("names the changes that were made before one that failed", async () => {
-    const { certificates } = fakeDomain();
     const refused = async () => Promise.reject(new AppError("conflict", "cannot refresh apiserver"));
-    const { call } = serviceOf({ certificates: { ...certificates, run: refused } });
+    const { call } = serviceOf({ certificates: { run: refused } });
     const spec = { disableWorkloads: true, apiServer: { certSANs: ["a.example"] } };
     await expect(call("PatchCluster", { spec })).rejects.toThrow(
       "cannot refresh apiserver (already changed: spec.disableWorkloads)",
@@ -80,7 +80,6 @@ describe("the agent API on a node with Kubernetes", () => {
   test("upgrades to the release that waits on the machine, and to no other", async () => {
     let phase: UpgradeStatus["phase"] = "none";
     const upgrade = {
-      ...fakeDomain().upgrade,
       plan: async () => ({ k8sd: "1.1.0", kubernetes: "1.37.0", nodes: [], problems: [] }),
       status: async () => ({ phase, nodes: [] }),
       apply: () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { call, fakeDomain, serve } from "../../core/http/fixtures.ts";
+import { call, fakes, serve } from "../../core/http/fixtures.ts";
 
 const error = (code: number, text: string) => ({
   type: "error",
@@ -16,7 +16,7 @@ describe("auth tokens", () => {
   const webhook = "/1.0/kubernetes/auth/webhook";
 
   test("are created and revoked; unknown fields are ignored", async () => {
-    await using server = await serve(fakeDomain());
+    await using server = await serve(fakes());
     const created = await call(server.socket, "POST", tokens, { body: { username: "ann", groups: null, more: 1 } });
     expect(created.json.metadata).toEqual({ token: "token::ann" });
     const revoked = await call(server.socket, "DELETE", tokens, { body: { token: "token::ann", more: 1 } });
@@ -37,12 +37,12 @@ describe("auth tokens", () => {
       "failed to revoke auth token: database transaction failed: failed to delete token from database: token cannot be empty",
     ],
   ])("answer 500 for %s %j", async (method, body, text) => {
-    await using server = await serve(fakeDomain());
+    await using server = await serve(fakes());
     expect((await call(server.socket, method, tokens, { body })).json).toEqual(error(500, text));
   });
 
   test("are reviewed for any client, without the envelope", async () => {
-    await using server = await serve(fakeDomain());
+    await using server = await serve(fakes());
     const review = {
       apiVersion: "authentication.k8s.io/v1",
       kind: "TokenReview",
@@ -78,14 +78,14 @@ describe("auth tokens", () => {
   });
 
   test("are rejected when they cannot be checked", async () => {
-    const authTokens = { ...fakeDomain().authTokens, check: () => Promise.reject(new Error("gone")) };
-    await using server = await serve(fakeDomain({ authTokens }));
+    const checkToken = () => Promise.reject(new Error("gone"));
+    await using server = await serve(fakes({ checkToken }));
     const { status, text } = await call(server.tls.address, "POST", webhook, { body: { spec: { token: "good" } } });
     expect([status, JSON.parse(text).status.error]).toEqual([401, "invalid token"]);
   });
 
   test("of Cluster API cannot be empty", async () => {
-    await using server = await serve(fakeDomain());
+    await using server = await serve(fakes());
     const set = async (body: object) =>
       (await call(server.socket, "POST", "/1.0/x/capi/set-auth-token", { body })).json;
     expect(await set({ token: "" })).toEqual(error(500, "token cannot be empty"));

@@ -54,7 +54,7 @@ describe("a control plane", () => {
   const create = (over: Partial<RenewalDeps> = {}) =>
     renewCertificates({
       host,
-      identity: { read: () => ({ id: node.nodeId, clusterId: "c", node }) },
+      active: () => ({ id: node.nodeId, clusterId: "c", node }),
       isBusy: () => false,
       exclusive: createExclusive(),
       log: pino({ level: "silent" }),
@@ -249,8 +249,8 @@ describe("a control plane", () => {
         });
       },
     });
-    const identity = { read: () => ({ id: node.nodeId, clusterId: "c", node: worker }) };
-    const controller = create({ identity, link } as unknown as Partial<RenewalDeps>);
+    const active = () => ({ id: node.nodeId, clusterId: "c", node: worker });
+    const controller = create({ active, link } as unknown as Partial<RenewalDeps>);
     now = start + 300 * day;
     await controller.reconcile(signal);
     await controller.reconcile(signal);

@@ -8,8 +8,13 @@ import { createRun } from "../../../../src/core/host/run.ts";
 import { createSnapPackage } from "../../../../src/core/host/snap-package.ts";
 import type { MemberState } from "../../../../src/core/ledger/records.ts";
 import { holdRefresh } from "../../../../src/subsystems/upgrade/hold-refresh.ts";
-import { call, fakeDomain, serve } from "../../core/http/fixtures.ts";
+import { snapRoutes } from "../../../../src/subsystems/upgrade/snap-routes.ts";
+import { call, fakes, serve } from "../../core/http/fixtures.ts";
 
+const routes = snapRoutes({
+  refresh: async (target) => JSON.stringify(target),
+  change: () => Promise.reject(new Error("no change is asked for")),
+});
 const headers = { "node-token": "node-token-secret" };
 const signal = () => AbortSignal.timeout(60_000);
 
@@ -19,7 +24,7 @@ describe("snap/refresh", () => {
     [{ revision: "42" }, { revision: "42" }],
     [{ localPath: "/k8s.snap" }, { localPath: "/k8s.snap" }],
   ])("starts a refresh for %j", async (body, target) => {
-    await using server = await serve(fakeDomain());
+    await using server = await serve(fakes({ routes }));
     const { json } = await call(server.socket, "POST", "/1.0/snap/refresh", { body, headers });
     expect(json.metadata).toEqual({ changeId: JSON.stringify(target) });
   });
@@ -29,7 +34,7 @@ describe("snap/refresh", () => {
     [{ channel: "a", revision: "1" }, "only one of localPath, channel or revision can be specified"],
     [{ localPath: "--classic" }, "localPath must be an absolute path"],
   ])("refuses %j", async (body, reason) => {
-    await using server = await serve(fakeDomain());
+    await using server = await serve(fakes({ routes }));
     const { status, json } = await call(server.socket, "POST", "/1.0/snap/refresh", { body, headers });
     expect([status, json.error]).toEqual([400, `invalid refresh options: ${reason}`]);
   });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { eventStream } from "../../../../src/core/http/event-stream.ts";
-import type { OperationRun } from "../../../../src/daemon/daemon-api.ts";
+import type { OperationRun } from "../../../../src/core/operations/runner.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

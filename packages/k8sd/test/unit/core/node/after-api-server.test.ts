@@ -7,7 +7,7 @@ function gated(failures: number, limitMs?: number) {
   const probe = async () => {
     if (calls.push("probe") <= failures) throw new Error("connection refused");
   };
-  const all = afterApiServer(controllers, probe, limitMs);
+  const all = controllers.map(afterApiServer(probe, limitMs));
   const run = (signal = new AbortController().signal) => Promise.all(all.map((each) => each.reconcile(signal)));
   return { calls, run };
 }

@@ -26,33 +26,35 @@ function follower(...own: readonly string[]) {
   let links = ["lo", "eth0", "eth1"];
   let moves = 0;
   const notices = createNotices();
-  const { reconcile } = followAddress({
-    host: {
-      hostname: self.node.spec.hostname,
-      interfaces: () => interfaces,
-      run: async (argv) => ({
-        exitCode: 0,
-        stdout: argv.includes("link")
-          ? links.map((name, index) => `${index + 1}: ${name}: <UP> mtu 1500`).join("\n")
-          : `default via 192.0.2.1 dev ${links[1]}`,
-        stderr: "",
-      }),
-    },
-    identity: {
-      read: () => self,
-      commit: (next) => {
-        self = next;
+  const { reconcile } = followAddress(
+    {
+      host: {
+        hostname: self.node.spec.hostname,
+        interfaces: () => interfaces,
+        run: async (argv) => ({
+          exitCode: 0,
+          stdout: argv.includes("link")
+            ? links.map((name, index) => `${index + 1}: ${name}: <UP> mtu 1500`).join("\n")
+            : `default via 192.0.2.1 dev ${links[1]}`,
+          stderr: "",
+        }),
       },
+      active: () => self,
+      identity: {
+        commit: (next) => {
+          self = next;
+        },
+      },
+      notices,
+      log: pino({ level: "silent" }),
+      now: () => 0,
     },
-    notices,
-    start: (address, _request, _timeout, _actor, home?: Home) => {
+    (address, _request, _timeout, _actor, home?: Home) => {
       moves += 1;
       self = { ...self, node: changeNode(self.node, { addresses: nodeIps(address, interfaces), home }) };
       return undefined;
     },
-    log: pino({ level: "silent" }),
-    now: () => 0,
-  });
+  );
   return {
     moves: () => moves,
     /** Gives the machine other network interfaces, the first one with the default route. */

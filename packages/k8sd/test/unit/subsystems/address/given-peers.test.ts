@@ -61,6 +61,8 @@ test("an invalid address of this host is rejected before other addresses are sav
   } as unknown as SetAddressDeps;
   const order = { address: "10.9.0.1", peers: { n2: "10.9.0.2" }, timeoutMs: 0 };
   const caller = { actor: "root", source: "unix" };
-  expect(() => createSetAddress(deps).setAddress(order, { requestId: "r", caller })).toThrow(/10\.9\.0\.1/);
+  expect(() =>
+    createSetAddress(deps, { recover: () => expect.unreachable() }).setAddress(order, { requestId: "r", caller }),
+  ).toThrow(/10\.9\.0\.1/);
   expect(replaced).toEqual([]);
 });

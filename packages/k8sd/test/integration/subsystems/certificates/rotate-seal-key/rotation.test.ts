@@ -10,7 +10,8 @@ import { openAccess, sealAccess } from "../../../../../src/core/secrets/datastor
 import { createKeyring, type Keyring } from "../../../../../src/core/secrets/keyring.ts";
 import { addSavedKeys } from "../../../../../src/core/secrets/saved-keys.ts";
 import { createSeal, createSealFile, sealedWith, sealKeyId, splitKeys } from "../../../../../src/core/secrets/seal.ts";
-import { createSnapshotSettings, sealedSettings } from "../../../../../src/subsystems/backup/settings.ts";
+import { snapshotLockRecord, snapshotStoreRecord } from "../../../../../src/core/secrets/sealed-records.ts";
+import { createSnapshotSettings } from "../../../../../src/subsystems/backup/settings.ts";
 import { createRotation, isMoving } from "../../../../../src/subsystems/certificates/rotate-seal-key/rotation.ts";
 import { type Fate, Killed, survive } from "../../membership/tokens/fate.ts";
 import {
@@ -148,7 +149,7 @@ async function isDone(id: string): Promise<void> {
     expect(await createKeyring(paths).ids()).toEqual([id]);
     expect(sealedWith(await readFile(paths.clusterSecrets, "utf8"))).toBe(id);
   }
-  for (const key of sealedSettings) {
+  for (const key of [snapshotLockRecord, snapshotStoreRecord]) {
     expect(sealedWith((await createLedgerStore(plane.datastore).read<string>(key, signal()))?.value ?? "")).toBe(id);
   }
   const { "external-access": sealed } = (await readConfig()).datastore;
@@ -248,7 +249,9 @@ describe("a new seal key", () => {
     await untilStill(first, second);
     const { paths } = nodes[0];
     const file = await readFile(paths.sealKey);
-    const ranges = ["k8sd/seal/", ...sealedSettings].map((prefix) => plane.datastore.range({ prefix }));
+    const ranges = ["k8sd/seal/", snapshotLockRecord, snapshotStoreRecord].map((prefix) =>
+      plane.datastore.range({ prefix }),
+    );
     const saved = (await Promise.all(ranges)).flatMap(({ kvs }) => kvs);
     await first.begin(signal());
     const { id } = await untilStill(first, second);

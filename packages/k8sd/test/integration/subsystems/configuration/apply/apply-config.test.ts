@@ -81,7 +81,7 @@ async function aNode(
     });
   }
   const seal = async () => createSeal(Buffer.alloc(32));
-  const deps = { host: { ...host, services }, identity, log, now: Date.now, seal };
+  const deps = { host: { ...host, services }, identity, active: identity.read, log, now: Date.now, seal };
   const runtime = { pause: async () => {}, resume: () => {} };
   runner.register(updateOperation, {
     input: storedFields(["before", "after"], form),

@@ -8,11 +8,13 @@ import { decodeJoinToken } from "../../../../../src/core/ledger/join-token.ts";
 import { hashOfSecret, idOfHash } from "../../../../../src/core/ledger/token-rules.ts";
 import type { Contact } from "../../../../../src/core/mesh/contact.ts";
 import { createSeal } from "../../../../../src/core/secrets/seal.ts";
+import type { MembershipApi } from "../../../../../src/subsystems/membership/api.ts";
+import { joinTokenRoutes } from "../../../../../src/subsystems/membership/routes/join-tokens.ts";
 import {
   createTokenService,
   type TokenService,
 } from "../../../../../src/subsystems/membership/tokens/token-service.ts";
-import { type Call, call, fakeDomain, keyPair, type Server, serve } from "../../../core/http/fixtures.ts";
+import { type Call, call, fakes, keyPair, type Server, serve } from "../../../core/http/fixtures.ts";
 import { aClaim, type ControlPlane, createTestCluster, signal } from "../tokens/support.ts";
 
 const cleanup = new AsyncDisposableStack();
@@ -41,7 +43,7 @@ beforeAll(async () => {
     contact: (id) => contacts.get(id) ?? "unknown",
     now: cluster.now,
   });
-  server = cleanup.use(await serve(fakeDomain({ joinTokens: service })));
+  server = cleanup.use(await serve(fakes({ routes: joinTokenRoutes({ joinTokens: service } as MembershipApi) })));
 });
 afterAll(() => cleanup.disposeAsync());
 beforeEach(() => {

@@ -16,7 +16,7 @@ async function leaveByForce(engine: "etcd" | "sqlite", states: string[], announc
     identity: { read: () => ({ id: "id", clusterId: "c", node }) },
     log: pino({ level: "silent" }),
     announce,
-    link: async () => ({
+    controlPlane: async () => ({
       membership: async () => {
         asked += 1;
         return { state: states.length > 1 ? states.shift() : states[0], incarnation: 1, epoch: 1 };

@@ -8,7 +8,7 @@ import type { Run } from "../../../../src/core/host/run.ts";
 import { nodePaths } from "../../../../src/core/node/spec.ts";
 import { createJournal } from "../../../../src/core/node-db/journal.ts";
 import { openNodeDb } from "../../../../src/core/node-db/node-db.ts";
-import { type CleanupPart, cleanUp, cleanupParts } from "../../../../src/subsystems/cleanup/cleanup.ts";
+import { type CleanupPart, cleanUp, cleanupParts } from "../../../../src/subsystems/cleanup/clean-up.ts";
 import { readMade } from "../../../../src/subsystems/cleanup/files-of-node.ts";
 import { temporaryNode } from "../../core/components/support.ts";
 

@@ -4,7 +4,8 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Paths } from "../../core/host/paths.ts";
 import { createLedgerStore } from "../../core/ledger/store.ts";
 import type { NodeContext } from "../../core/node/context.ts";
-import { type DeferredRun, deferredRun } from "../../core/operations/deferred.ts";
+import type { Self } from "../../core/node/record.ts";
+import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import { createFetch } from "./fetch.ts";
 import { createSnapshotKey, keyIdOf } from "./format/key.ts";
@@ -25,10 +26,11 @@ export interface SnapshotsDeps
   extends Pick<ScheduleDeps, "self" | "members">,
     Pick<NodeContext, "now" | "seal" | "connections"> {
   readonly paths: Paths;
-  /** False when this machine is not a member of a cluster. */
-  readonly isMember: () => boolean;
+  readonly identity: { read(): Self | undefined };
   readonly runner: Pick<Runner, "find" | "start">;
 }
+
+export type Snapshots = ReturnType<typeof createSnapshots>;
 
 export interface SaveOrder {
   /** "" for the node's default. */
@@ -120,7 +122,7 @@ export function createSnapshots(deps: SnapshotsDeps) {
       return { directory: inStore ? "the store" : directory, snapshots: all.map(snapshotView) };
     },
 
-    save(order: SaveOrder, { requestId }: { readonly requestId: string }): DeferredRun<Snapshot> {
+    save(order: SaveOrder, { requestId }: { readonly requestId: string }): OperationRun<Snapshot> {
       const known = deps.runner.find(requestId);
       const run = deferredRun<SnapshotLocation>(
         requestId,

@@ -1,0 +1,18 @@
+import type { Core } from "../../core/core.ts";
+import type { Subsystem } from "../../core/subsystem.ts";
+import type { AuthApi } from "./api.ts";
+import { createAuthApi } from "./api.ts";
+import { authorizeMembers } from "./authorize-members.ts";
+import { capiRoutes } from "./capi-routes.ts";
+import { tokenRoutes } from "./token-routes.ts";
+import { webhookRoutes } from "./webhook-routes.ts";
+
+/** API tokens, and the two webhooks that kube-apiserver calls. */
+export function createAuth(core: Core): Subsystem & { readonly api: AuthApi } {
+  const api = createAuthApi(core);
+  return {
+    api,
+    routes: [...tokenRoutes(api), ...webhookRoutes(api), ...capiRoutes(api)],
+    memberControllers: (member) => [member.hasApiServer && authorizeMembers(member.node, core)],
+  };
+}

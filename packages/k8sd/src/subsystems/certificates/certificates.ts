@@ -1,0 +1,63 @@
+import { createExclusive } from "@k8sd/lib/exclusive.ts";
+import { withDeadline } from "@k8sd/lib/wait.ts";
+import type { Core } from "../../core/core.ts";
+import type { Subsystem } from "../../core/subsystem.ts";
+import type { CertificatesApi } from "./api.ts";
+import { createCertificatesApi } from "./api.ts";
+import { renewCertificates } from "./renew-certificates.ts";
+import { followCaRotation } from "./rotate-ca/follow-ca-rotation.ts";
+import { followSealKey } from "./rotate-seal-key/follow-seal-key.ts";
+import { certificateRoutes } from "./routes.ts";
+import { signRequests } from "./sign-requests.ts";
+import { certificateMetrics } from "./status.ts";
+
+/** For a worker, which asks a control plane. The controller repeats a failed attempt. */
+const firstRenewalMs = 5_000;
+
+/**
+ * Renewal, signing requests, and rotation of the CAs and of the seal key.
+ * @param lifetimeMs of renewed certificates; set only by tests
+ */
+export function createCertificates(
+  core: Core,
+  lifetimeMs: number | undefined,
+): Subsystem & { readonly api: CertificatesApi } {
+  const { active, audit, connections, host, journal, link, log, member, members, notices, now, seal } = core;
+  let isPrepared = false;
+  const writer = {
+    active,
+    audit,
+    connections,
+    host,
+    journal,
+    link,
+    log,
+    member,
+    notices,
+    now,
+    seal,
+    lifetimeMs,
+    exclusive: createExclusive(),
+    renewed: core.runtime.renewConnections,
+    // Interrupted operations need valid certificates, so the first renewal does not wait for them.
+    isBusy: (): boolean => isPrepared && core.isBusy(),
+  };
+  const api = createCertificatesApi(core, writer);
+  const renewal = renewCertificates(writer);
+  return {
+    api,
+    routes: certificateRoutes(api),
+    // Services of a node that was off for long start with valid certificates.
+    prepare: (signal) =>
+      renewal.reconcile(withDeadline(signal, firstRenewalMs)).finally(() => {
+        isPrepared = true;
+      }),
+    controllers: [renewal],
+    memberControllers: ({ role, isControlPlane, hasApiServer, afterApiServer, datastore, kube }) => [
+      followCaRotation(role, api.authorities),
+      isControlPlane && followSealKey(api.sealKey),
+      hasApiServer && afterApiServer(signRequests({ host, log, now, seal, node: core.self, members, datastore, kube })),
+    ],
+    metrics: () => certificateMetrics(core.self()),
+  };
+}

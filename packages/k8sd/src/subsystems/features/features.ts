@@ -1,0 +1,26 @@
+import type { Core } from "../../core/core.ts";
+import { createUpgradeRecords } from "../../core/ledger/upgrade-records.ts";
+import type { Controller } from "../../core/operations/controller.ts";
+import type { Member, Subsystem } from "../../core/subsystem.ts";
+import { keepsFeatures } from "./keeps-features.ts";
+import { runFeatures } from "./run-features.ts";
+
+/** DNS, ingress, load balancer and the other parts of a cluster that run in Pods. */
+export function createFeatures(core: Core): Subsystem {
+  const controller = ({ datastore, kube, node }: Member): Controller =>
+    runFeatures({
+      config: core.config,
+      now: core.now,
+      log: core.log,
+      datastore,
+      kube,
+      manifests: core.paths.manifests,
+      isTurn: async (signal) => {
+        const upgrade = await createUpgradeRecords(await datastore()).read(signal);
+        return upgrade === undefined || keepsFeatures(upgrade, node.nodeId, core.isAlive);
+      },
+    });
+  return {
+    memberControllers: (member) => [member.hasApiServer && member.afterApiServer(controller(member))],
+  };
+}

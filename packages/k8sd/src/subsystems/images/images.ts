@@ -1,0 +1,48 @@
+import type { Core } from "../../core/core.ts";
+import { operation } from "../../core/operations/operation.ts";
+import { storedAsIs } from "../../core/operations/plan.ts";
+import type { Subsystem } from "../../core/subsystem.ts";
+import { createImagesApi } from "./api.ts";
+import { createImportExecutors } from "./executors.ts";
+import { followImageArchives } from "./follow-image-archives.ts";
+import type { FailedImports } from "./import-images.ts";
+import { importImagesOperation } from "./plan.ts";
+import { repeatImageImport } from "./repeat-image-import.ts";
+import { imageRoutes } from "./routes.ts";
+
+/** How soon a node learns of new images. A worker asks a control plane. */
+const idleMs = { worker: 10_000, "control-plane": 5_000 };
+
+/** Imports image archives and shares them between nodes. */
+export function createImages(core: Core): Subsystem {
+  const api = createImagesApi(core);
+  return {
+    routes: imageRoutes(api),
+    operations: [
+      operation(importImagesOperation, {
+        input: storedAsIs(),
+        executors: createImportExecutors(core),
+        usesMember: true,
+      }),
+    ],
+    memberControllers: (member) => {
+      if (!member.node.kubernetes) return [];
+      const failed: FailedImports = new Map();
+      return [
+        repeatImageImport(core.self, core, failed),
+        followImageArchives({
+          host: core.host,
+          notices: core.notices,
+          failed,
+          idleMs: idleMs[member.role],
+          report: async (report, signal) =>
+            member.isControlPlane
+              ? api.report(report, { key: core.nodeKey.fingerprint }, signal)
+              : (await core.controlPlane()).ask("reportImages", report, signal),
+          fetch: async (id, from, signal) => (await core.controlPlane()).archive(id, from, signal),
+          isBusy: core.isBusy,
+        }),
+      ];
+    },
+  };
+}

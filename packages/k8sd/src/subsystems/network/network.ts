@@ -1,0 +1,79 @@
+import type { NodeSpec } from "../../core/components/component.ts";
+import { isEncrypted } from "../../core/config/encryption.ts";
+import { tunnelPort } from "../../core/config/tunnel-port.ts";
+import type { Core } from "../../core/core.ts";
+import type { LocalNode } from "../../core/node/record.ts";
+import type { Controller } from "../../core/operations/controller.ts";
+import type { Member, Subsystem } from "../../core/subsystem.ts";
+import type { NetworkApi } from "./api.ts";
+import { applyPodFirewall } from "./firewall/apply-pod-firewall.ts";
+import { followNameServers } from "./follow-name-servers.ts";
+import { enforcePolicies } from "./policies/enforce-policies.ts";
+import { checkPodNetwork } from "./probe/check-pod-network.ts";
+import { createOtherPodProbes } from "./probe/other-nodes.ts";
+import { enableForwarding } from "./routing/enable-forwarding.ts";
+import { filterTunnels } from "./routing/filter-tunnels.ts";
+import { createPodEncryption } from "./routing/pod-encryption.ts";
+import { readKernelRoutes, routePods } from "./routing/route-pods.ts";
+import { routeServices } from "./routing/route-services.ts";
+import { encryptionPossible, findWireguardObstacle } from "./routing/wireguard.ts";
+
+/** The Pod network: forwarding, routes, firewall, policies, and the probe that checks them. */
+export function createNetwork(core: Core): Subsystem & { readonly api: NetworkApi } {
+  const { host, notices, members, log, now } = core;
+  const spec = (): NodeSpec => core.self().spec;
+  const nameServers = followNameServers(core);
+  let probeAddresses: readonly string[] = [];
+
+  function podNetworkControllers(member: Member): readonly Controller[] {
+    const { nodeId } = member.node;
+    const port = (): number => tunnelPort(core.config.current()?.config);
+    const encryption = createPodEncryption(nodeId, {
+      host,
+      notices,
+      nodeKey: core.nodeKey.privateKey,
+      spec,
+      isWanted: () => isEncrypted(core.config.current()?.config ?? core.self().config),
+    });
+    const check = checkPodNetwork(spec, {
+      host,
+      journal: core.journal,
+      notices,
+      others: createOtherPodProbes(nodeId, { members, isAlive: core.isAlive, kube: member.kubeAs("proxy") }),
+      publish: (addresses) => {
+        probeAddresses = addresses;
+      },
+      log,
+      now,
+    });
+    return [
+      routePods(nodeId, { run: host.run, members, tunnelPort: port, encryption, kernelRoutes: readKernelRoutes }),
+      filterTunnels({ host, members, tunnelPort: port }),
+      applyPodFirewall(spec, host),
+      enforcePolicies(spec, { host, notices, kube: member.kubeAs("proxy") }),
+      member.afterApiServer(check),
+    ];
+  }
+
+  return {
+    api: {
+      probeAddresses: () => probeAddresses,
+      encryptionSupport: async (signal) =>
+        hasPodNetwork(core.self()) ? ((await findWireguardObstacle(host, signal)) ?? encryptionPossible) : "",
+    },
+    // kubelet needs the resolvers when it starts.
+    prepare: (signal) => nameServers.reconcile(signal),
+    controllers: [nameServers],
+    memberControllers: (member) => {
+      probeAddresses = [];
+      if (!member.node.kubernetes) return [];
+      return [
+        enableForwarding(core.self, core),
+        routeServices(spec, host),
+        ...(hasPodNetwork(member.node) ? podNetworkControllers(member) : []),
+      ];
+    },
+  };
+}
+
+const hasPodNetwork = ({ spec }: LocalNode): boolean => spec.network.nodePodCidrs.length > 0;
