@@ -35,10 +35,11 @@ test("makes one image with all tools in /bin, under each public name that the te
 
   const archive = join(context.tree, made.images[0]?.archive ?? "");
   const index = JSON.parse(await tar("-xOf", archive, "index.json"));
-  expect(index.manifests.map((each: any) => each.annotations["io.containerd.image.name"])).toEqual([
-    "registry.k8s.io/e2e-test-images/agnhost:2",
-    "registry.k8s.io/pause:3",
-  ]);
+  expect(
+    index.manifests.map(
+      (each: { annotations: Record<string, string> }) => each.annotations["io.containerd.image.name"],
+    ),
+  ).toEqual(["registry.k8s.io/e2e-test-images/agnhost:2", "registry.k8s.io/pause:3"]);
   const manifest = JSON.parse(await tar("-xOf", archive, `blobs/sha256/${index.manifests[0].digest.slice(7)}`));
   await tar("-xf", archive, "-C", directory.path);
   const layer = join(directory.path, "blobs", "sha256", manifest.layers[0].digest.slice(7));

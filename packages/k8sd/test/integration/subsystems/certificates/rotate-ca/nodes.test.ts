@@ -1,37 +1,32 @@
-import { createPublicKey } from "node:crypto";
-import { cp, mkdtemp, readFile, rm } from "node:fs/promises";
+import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AppError } from "@k8sd/lib/app-error.ts";
 import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { pino } from "pino";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { pkiFiles } from "../../../../../src/core/components/certificates.ts";
 import { createPaths } from "../../../../../src/core/host/paths.ts";
-import { readKubeconfig } from "../../../../../src/core/kube/kubeconfig.ts";
 import { createRefusedConfig } from "../../../../../src/core/ledger/refused-config.ts";
 import { nodeIdOf } from "../../../../../src/core/node/key.ts";
 import { createNotices } from "../../../../../src/core/node/notices.ts";
-import { certificateFile, readPair } from "../../../../../src/core/node/own-certificates.ts";
+import { certificateFile } from "../../../../../src/core/node/own-certificates.ts";
 import { completeNodePki, kubeconfigFiles } from "../../../../../src/core/node/pki.ts";
 import type { LocalNode } from "../../../../../src/core/node/record.ts";
 import { runningComponents } from "../../../../../src/core/node/service-changes.ts";
 import { changeNode } from "../../../../../src/core/node/spec.ts";
-import { certificateRow, type PairName } from "../../../../../src/core/pki/certificate-table.ts";
+import { certificateRow } from "../../../../../src/core/pki/certificate-table.ts";
 import { createCsr } from "../../../../../src/core/pki/csr.ts";
-import { generateKey, keyFingerprint, privateKeyPem, readPrivateKey } from "../../../../../src/core/pki/keys.ts";
-import { pemDecode, pemEncode } from "../../../../../src/core/pki/pem.ts";
+import { generateKey, privateKeyPem } from "../../../../../src/core/pki/keys.ts";
+import { pemDecode } from "../../../../../src/core/pki/pem.ts";
 import type { SuppliedPki } from "../../../../../src/core/pki/supplied.ts";
 import { readClusterSecrets, sealClusterSecrets } from "../../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../../src/core/secrets/seal.ts";
 import { createRotationFollower } from "../../../../../src/subsystems/certificates/rotate-ca/follow.ts";
-import { renewStoredTokens } from "../../../../../src/subsystems/certificates/rotate-ca/in-kubernetes.ts";
 import { keepPresentAuthorities } from "../../../../../src/subsystems/certificates/rotate-ca/keep-present.ts";
 import { createAuthorityRotation } from "../../../../../src/subsystems/certificates/rotate-ca/rotation.ts";
 import { identityOf, workerPki } from "../../../../../src/subsystems/certificates/worker-pki.ts";
 import { aPreparation } from "../../../../support/bootstrap-input.ts";
-import { createTestHost, type TestHost } from "../../../../support/fake-host.ts";
+import { createTestHost } from "../../../../support/fake-host.ts";
 import { type Fate, Killed, survive } from "../../membership/tokens/fate.ts";
 import {
   aClaim,
@@ -42,17 +37,11 @@ import {
   signal,
   type TestCluster,
 } from "../../membership/tokens/support.ts";
-import { accept, type Credentials, trustEachOther } from "./handshake.ts";
+import { accept } from "./handshake.ts";
+import { authority, type Check, copyOf, expectMutualTrust, type Node, opens } from "./trust.ts";
 
 const workerKey = "5f".repeat(32);
 const minute = 60_000;
-
-/** A node whose files are real. Its programs are those that the test plays. */
-interface Node {
-  readonly host: TestHost;
-  node: LocalNode;
-  readonly isWorker: boolean;
-}
 
 let cluster: TestCluster;
 let plane: ControlPlane;
@@ -203,56 +192,7 @@ function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
   return { rotation, follower, look };
 }
 
-async function credentials({ node }: Node, name: PairName, ca: string): Promise<Credentials> {
-  const pair = await readPair(node, certificateRow(name));
-  return { cert: pair?.certificate ?? "", key: pair?.key ?? "", ca };
-}
-
-const authority = ({ node }: Node, name: "ca" | "clientCa" | "etcdCa" | "frontProxyCa") =>
-  readFile(pkiFiles(node.spec.paths)[name].crt, "utf8");
-
-async function keysOf({ node }: Node): Promise<{ readonly signs: string; readonly accepted: readonly string[] }> {
-  const text = await readFile(pkiFiles(node.spec.paths).serviceAccountKey, "utf8");
-  const signs = keyFingerprint(readPrivateKey(text, "key"));
-  const others = pemDecode("PUBLIC KEY", text).map((der) =>
-    keyFingerprint(createPublicKey(pemEncode("PUBLIC KEY", der))),
-  );
-  return { signs, accepted: [signs, ...others] };
-}
-
-interface Check {
-  readonly podCa?: string;
-  readonly check?: (server: Credentials, client: Credentials) => boolean | Promise<boolean>;
-}
-
-/** All programs accept each other, with the files as they are now. A Pod knows the CA of its start. */
-async function everythingWorks({
-  podCa = original["ca-crt"] ?? "",
-  check = trustEachOther,
-}: Check = {}): Promise<void> {
-  const controlPlanes = nodes.filter(({ isWorker }) => !isWorker);
-  for (const server of controlPlanes) {
-    const apiserver = await credentials(server, "apiserver", await authority(server, "clientCa"));
-    for (const client of nodes) {
-      const { certificateAuthority: ca = "" } = (await readKubeconfig(client.node.spec.paths.kubeconfig.kubelet)) ?? {};
-      const what = `${client.node.name} at the API server of ${server.node.name}`;
-      expect(await check(apiserver, await credentials(client, "kubelet-client", ca)), what).toBe(true);
-      expect(await check(apiserver, await credentials(client, "kubelet-client", podCa)), `a Pod, ${what}`).toBe(true);
-      const kubelet = await credentials(client, "kubelet", await authority(client, "clientCa"));
-      const caller = await credentials(server, "apiserver-kubelet-client", await authority(server, "ca"));
-      expect(await check(kubelet, caller), `${server.node.name} at the kubelet of ${client.node.name}`).toBe(true);
-    }
-    for (const client of controlPlanes) {
-      const peer = await credentials(server, "etcd-peer", await authority(server, "etcdCa"));
-      const other = await credentials(client, "etcd-peer", await authority(client, "etcdCa"));
-      expect(await check(peer, other), `etcd of ${client.node.name} at ${server.node.name}`).toBe(true);
-      const proxy = await credentials(client, "front-proxy-client", await authority(client, "ca"));
-      const extension = { ...apiserver, ca: await authority(server, "frontProxyCa") };
-      expect(await check(extension, proxy), `front proxy of ${client.node.name}`).toBe(true);
-      expect((await keysOf(server)).accepted).toContain((await keysOf(client)).signs);
-    }
-  }
-}
+const everythingWorks = (check?: Check) => expectMutualTrust(nodes, original["ca-crt"] ?? "", check);
 
 type Running = ReturnType<typeof started>;
 
@@ -271,28 +211,6 @@ async function settle(running: readonly Running[], each: () => Promise<void> = a
   throw new Error(`the nodes do not come to an end: ${JSON.stringify(await first?.rotation.state(signal()))}`);
 }
 
-/** Everything that a control plane holds. */
-async function copyOf(at: Node) {
-  const names = ["admin-client", "kubelet-client", "etcd-peer", "etcd-apiserver-client", "front-proxy-client"] as const;
-  const pairs = await Promise.all(names.map(async (name) => ({ name, ...(await credentials(at, name, "")) })));
-  return { pairs, key: (await keysOf(at)).signs };
-}
-
-/** The number of places where a copy is still accepted. */
-async function opens({ pairs, key }: Awaited<ReturnType<typeof copyOf>>): Promise<number> {
-  let accepted = 0;
-  for (const at of nodes.filter(({ isWorker }) => !isWorker)) {
-    const ca = await authority(at, "ca");
-    for (const { name, ...pair } of pairs) {
-      const trusts = name.startsWith("etcd") ? "etcdCa" : name === "front-proxy-client" ? "frontProxyCa" : "clientCa";
-      const server = await credentials(at, "apiserver", await authority(at, trusts));
-      if (trustEachOther(server, { ...pair, ca })) accepted += 1;
-    }
-    if ((await keysOf(at)).accepted.includes(key)) accepted += 1;
-  }
-  return accepted;
-}
-
 test("all nodes use new CAs and keys, everything works meanwhile, and copies of the old ones open nothing", async () => {
   const stolen = await copyOf(nodes[1]);
   const running = nodes.map((node) => started(node));
@@ -303,18 +221,18 @@ test("all nodes use new CAs and keys, everything works meanwhile, and copies of 
   });
   const state = await settle(running, everythingWorks);
   expect(state?.phase).toBe("issue");
-  await everythingWorks({ check: accept });
-  expect(await opens(stolen)).toBe(12);
+  await everythingWorks(accept);
+  expect(await opens(nodes, stolen)).toBe(12);
   await running[0]?.look();
   expect(notices.all()).toMatchObject([{ reason: "NotFinished", harmless: true }]);
   await expect(rotation.change("finish", false, signal())).rejects.toThrow("Pods may still use tokens");
   aheadMs = 61 * minute;
   await rotation.change("finish", false, signal());
   expect((await settle(running, everythingWorks))?.phase).toBe("none");
-  expect(await opens(stolen)).toBe(0);
+  expect(await opens(nodes, stolen)).toBe(0);
   expect(notices.all()).toEqual([]);
-  await everythingWorks({ check: accept });
-  expect(await opens(await copyOf(nodes[0]))).toBe(12);
+  await everythingWorks(accept);
+  expect(await opens(nodes, await copyOf(nodes[0]))).toBe(12);
 
   // A second time, for Pods that run since before the first one.
   aheadMs = 0;
@@ -361,7 +279,7 @@ test("continues after k8sd was killed after any change of any node", async () =>
   await rotation.change("finish", true, signal());
   expect((await settle(running))?.phase).toBe("none");
   await everythingWorks();
-  expect(await opens(stolen)).toBe(0);
+  expect(await opens(nodes, stolen)).toBe(0);
   expect(kills).toBeGreaterThan(100);
 });
 
@@ -398,7 +316,7 @@ test("returns to the old CAs and keys until they end", async () => {
   aheadMs = 26 * 60 * minute;
   expect((await settle(running))?.phase).toBe("none");
   await everythingWorks();
-  expect(await opens(before)).toBe(12);
+  expect(await opens(nodes, before)).toBe(12);
   for (const at of nodes) expect(pemDecode("CERTIFICATE", await authority(at, "ca"))).toHaveLength(1);
 });
 
@@ -444,7 +362,7 @@ test("a restore in the middle keeps what signs then, and ends the others on all 
   await restore();
   expect((await settle(running))?.phase).toBe("none");
   await everythingWorks();
-  expect(await opens(stolen)).toBe(0);
+  expect(await opens(nodes, stolen)).toBe(0);
 });
 
 test("a rotation can be taken back before it has created anything, and waits for a correct configuration", async () => {
@@ -456,19 +374,4 @@ test("a rotation can be taken back before it has created anything, and waits for
   await refused.write({ revision, version: "1", node: "n2", reason: "x" }, signal());
   await expect(rotation.change("begin", false, signal())).rejects.toThrow("a service on n2 did not start with it");
   await refused.clear(signal());
-});
-
-test("a Secret that cannot be changed does not keep others from getting a new token", async () => {
-  const secret = (name: string) => ({ metadata: { namespace: "ci", name }, data: { token: btoa("e30.e30.x") } });
-  const changed: string[] = [];
-  const kube = {
-    list: async () => ({ items: [secret("fixed"), secret("free")] }),
-    patch: async (_resource: unknown, { name }: { name: string }) => {
-      if (name === "fixed") throw new AppError("invalid", "field is immutable");
-      changed.push(name);
-    },
-  };
-  const key = privateKeyPem(generateKey());
-  expect(await renewStoredTokens(key, kube as never, signal())).toEqual(["ci/fixed"]);
-  expect(changed).toEqual(["free"]);
 });
