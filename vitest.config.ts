@@ -15,7 +15,7 @@ const filesWithHosts = 2;
 const hangMs = 300_000;
 const expectOptions = { poll: { timeout: 120_000 } };
 
-/** One project per tier. `pnpm test:<tier>` runs a tier; test/run/tiers.ts defines what `npm test` runs. */
+/** One project per tier. `pnpm test:<tier>` runs a tier; test/run/main.ts defines what `npm test` runs. */
 export default defineConfig({
   ...shared,
   test: {
@@ -24,7 +24,7 @@ export default defineConfig({
         ...shared,
         test: {
           name: "unit",
-          include: ["packages/*/test/unit/**/*.test.ts"],
+          include: ["packages/*/test/unit/**/*.test.ts", "test/run/**/*.test.ts"],
           testTimeout: 60_000,
           expect: expectOptions,
           maxWorkers: cores,
@@ -81,7 +81,8 @@ export default defineConfig({
       },
       {
         ...shared,
-        test: { name: "sim", include: ["test/sim/**/*.test.ts"], testTimeout: 1_200_000, maxWorkers: cores },
+        // `npm test` runs it at a low priority beside the test hosts.
+        test: { name: "sim", include: ["test/sim/**/*.test.ts"], testTimeout: 3_600_000, maxWorkers: cores },
       },
     ],
   },

@@ -4,7 +4,7 @@ import { conformanceTests, conformanceTools } from "../../packaging/upstream/con
 import { ensureComponents } from "../../packaging/upstream/ensure-components.ts";
 import { hostsUnavailable } from "../hosts/available.ts";
 import { phase } from "../run/phase.ts";
-import { conclude, noTests, type Result } from "../run/result.ts";
+import { conclude, orFailure, type Result } from "../run/result.ts";
 import { type Staged, stage } from "../stage.ts";
 import { createCluster } from "./cluster.ts";
 import { readReport } from "./report.ts";
@@ -43,9 +43,4 @@ async function prepare(): Promise<{ readonly staged: Staged; readonly programs: 
   return { staged: { ...staged, images }, programs: join(components.bin, "conformance") };
 }
 
-conclude(
-  await run().catch((error: unknown) => ({
-    ...noTests,
-    failures: [error instanceof Error ? error.message : String(error)],
-  })),
-);
+conclude(await orFailure(run()));

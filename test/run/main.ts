@@ -1,54 +1,65 @@
-import { execa } from "execa";
+import { readFile } from "node:fs/promises";
 import { stage } from "../stage.ts";
+import { runChecks } from "./checks.ts";
 import { phase } from "./phase.ts";
-import { add, conclude, noTests } from "./result.ts";
-import { tiers } from "./tiers.ts";
-import { runTier } from "./vitest.ts";
+import { slowestFiles } from "./report.ts";
+import { add, conclude, noTests, orFailure, type Result } from "./result.ts";
+import { slowSuffix, type Tier, tiers } from "./tiers.ts";
+import { type Outcome, runVitest, type VitestRun } from "./vitest.ts";
 
-/** `npm test` runs the checks and all main tiers. `run/main.ts TIER [ARGUMENT…]` runs a tier; vitest gets the arguments. */
-const [wanted, ...rest] = process.argv.slice(2);
-const { seeds, filters } = takeSeeds(rest);
-const chosen = wanted === undefined ? tiers.filter((tier) => tier.main) : tiers.filter((tier) => tier.name === wanted);
-if (chosen.length === 0) {
-  console.error(
-    `cannot run ${wanted}: there is no such tier; choose one of ${tiers.map((tier) => tier.name).join(", ")}`,
-  );
-  process.exit(2);
+const simLog = "dist/test-sim.log";
+
+/** `npm test`: the checks and all tiers, without slow files, rarer fault cases and the machine tier. */
+async function runGate(): Promise<Result> {
+  const checked = await runChecks();
+  if (checked.failures.length > 0) return checked;
+  const env = { ...(await stagedEnvironment()), K8SD_FAULTS: "main" };
+  const run = (options: VitestRun) => runTests({ ...options, args: ["--exclude", `**/*${slowSuffix}`], env });
+  const outcomes = [
+    await run({ tiers: [tiers.unit] }),
+    await run({ tiers: [tiers.integration] }),
+    ...(await Promise.all([
+      // One queue for both tiers, so that a worker idles only once at the end.
+      run({ tiers: [tiers.scenario, tiers.faults] }),
+      // The simulation has a virtual clock, so it can use the processor time in which test hosts wait.
+      run({ tiers: [tiers.sim], log: simLog, lowPriority: true }),
+    ])),
+  ];
+  console.log(await readFile(simLog, "utf8"));
+  console.log(`${slowestFiles(outcomes.flatMap(({ files }) => files))}\n`);
+  return outcomes.map(({ result }) => result).reduce(add, noTests);
 }
 
-const run = (command: string, ...args: string[]) =>
-  execa(`node_modules/.bin/${command}`, args, { stdio: ["ignore", "inherit", "inherit"] });
-
-function takeSeeds(args: readonly string[]): { seeds: string | undefined; filters: readonly string[] } {
-  const at = args.indexOf("--seeds");
-  return at < 0 ? { seeds: undefined, filters: args } : { seeds: args[at + 1], filters: args.toSpliced(at, 2) };
+/** `npm run check` */
+async function runChecksAndUnitTests(): Promise<Result> {
+  const checked = await runChecks();
+  return checked.failures.length > 0 ? checked : runTier(tiers.unit, []);
 }
 
-const withoutSlow = ["--exclude", "**/*.slow.test.ts"];
-
-let result = noTests;
-try {
-  if (wanted === undefined) {
-    await phase("Format, lint and layer rules", () => run("biome", "check", "."));
-    await phase("Types", () => run("tsc", "-b"));
-    await phase("Unused files, exports and dependencies", () => run("knip"));
-    await phase("Reference pages", () => run("node", "-C", "source", "scripts/docs/generate.ts", "--check"));
-  }
-  const env: Record<string, string> = {
-    ...(wanted === undefined ? { K8SD_FAULTS: "main" } : {}),
-    ...(seeds === undefined ? {} : { K8SD_SEEDS: seeds }),
+/** `pnpm test:TIER [--seeds N] [ARGUMENT…]`: a whole tier. vitest gets the arguments. */
+async function runTier(tier: Tier, given: readonly string[]): Promise<Result> {
+  const at = given.indexOf("--seeds");
+  const env = {
+    ...(at < 0 ? {} : { K8SD_SEEDS: given[at + 1] ?? "" }),
+    ...(tier.needsHosts ? await stagedEnvironment() : {}),
   };
-  if (chosen.some((tier) => tier.needsHosts)) {
-    const staged = await phase("Programs for the test hosts", () => stage({ kubernetes: true }));
-    Object.assign(env, staged.env);
-  }
-  for (const tier of chosen) {
-    result = add(
-      result,
-      await phase(`Tests: ${tier.name}`, () => runTier(tier, wanted === undefined ? withoutSlow : filters, env)),
-    );
-  }
-} catch (error) {
-  result = add(result, { ...noTests, failures: [error instanceof Error ? error.message : String(error)] });
+  return (await runTests({ tiers: [tier], args: at < 0 ? given : given.toSpliced(at, 2), env })).result;
 }
-conclude(result);
+
+async function stagedEnvironment(): Promise<Readonly<Record<string, string>>> {
+  return (await phase("Programs for the test hosts", () => stage({ kubernetes: true }))).env;
+}
+
+function runTests(run: VitestRun): Promise<Outcome> {
+  return phase(`Tests: ${run.tiers.map(({ name }) => name).join(", ")}`, () => runVitest(run));
+}
+
+const [wanted, ...rest] = process.argv.slice(2);
+const tier = Object.values(tiers).find(({ name }) => name === wanted);
+if (wanted === undefined) conclude(await orFailure(runGate()));
+else if (wanted === "check") conclude(await orFailure(runChecksAndUnitTests()));
+else if (tier !== undefined) conclude(await orFailure(runTier(tier, rest)));
+else {
+  console.error(`cannot run ${wanted}: there is no such tier; choose one of ${Object.keys(tiers).join(", ")}`);
+  process.exitCode = 2;
+}

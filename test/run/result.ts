@@ -1,5 +1,4 @@
-import { readFile } from "node:fs/promises";
-import { relative } from "node:path";
+import { errorText } from "@k8sd/lib/app-error.ts";
 
 /** The result of a tier or of a whole run. */
 export interface Result {
@@ -15,44 +14,17 @@ export function add(a: Result, b: Result): Result {
   return { passed: a.passed + b.passed, skipped: a.skipped + b.skipped, failures: [...a.failures, ...b.failures] };
 }
 
-/** Prints a result and sets this process's exit code. */
-export function conclude({ passed, skipped, failures }: Result): void {
+/** Prints a result and sets this process's exit code. @param summary stands between the failures and the closing line */
+export function conclude({ passed, skipped, failures }: Result, summary?: string): void {
   if (failures.length > 0) console.log(`\nFailed:\n${failures.join("\n")}\n`);
+  if (summary !== undefined) console.log(`\n${summary}`);
   console.log(`${passed} passed, ${failures.length} failed, ${skipped} skipped`);
   process.exitCode = failures.length === 0 ? 0 : 1;
 }
 
-interface Report {
-  readonly numPassedTests: number;
-  readonly numPendingTests: number;
-  readonly numTodoTests: number;
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly status: string;
-    readonly message: string;
-    readonly assertionResults: readonly {
-      readonly fullName: string;
-      readonly status: string;
-      readonly failureMessages?: readonly string[] | null;
-    }[];
-  }[];
-}
-
-/** Reads the report of vitest's json reporter. A run that crashed before its tests counts as one failure. */
-export async function readResult(tier: string, reportFile: string, exitCode: number): Promise<Result> {
-  const text = await readFile(reportFile, "utf8").catch(() => undefined);
-  if (text === undefined) return { ...noTests, failures: [`${tier}: vitest ended before its tests, see its output`] };
-  const report = JSON.parse(text) as Report;
-  const failures = report.testResults.flatMap((file) => {
-    const failed = file.assertionResults.filter((test) => test.status === "failed");
-    const path = relative(process.cwd(), file.name);
-    // A file that fails outside of a test, in a hook for example, has no failed test of its own.
-    if (failed.length === 0 && file.status === "failed") return [`${path}\n${startOf(file.message)}`];
-    return failed.map((test) => `${path} > ${test.fullName}\n${startOf(test.failureMessages?.join("\n") ?? "")}`);
-  });
-  if (failures.length === 0 && exitCode !== 0)
-    failures.push(`${tier}: vitest failed outside of a test, see its output`);
-  return { passed: report.numPassedTests, skipped: report.numPendingTests + report.numTodoTests, failures };
+/** Runs the work of a command. An error counts as one failure. */
+export function orFailure(work: Promise<Result>): Promise<Result> {
+  return work.catch((error: unknown) => ({ ...noTests, failures: [errorText(error)] }));
 }
 
 /** The first lines of a message, indented. */

@@ -1,18 +1,20 @@
-/** A set of tests with the same requirements. */
+export type TierName = "unit" | "integration" | "scenario" | "sim" | "faults" | "machine";
+
+/** A set of tests with the same requirements. vitest.config.ts has the files of each tier. */
 export interface Tier {
-  readonly name: "unit" | "integration" | "scenario" | "sim" | "faults" | "machine";
+  readonly name: TierName;
   /** True when it needs the staged programs and test hosts. */
   readonly needsHosts: boolean;
-  /** True when `npm test` without a name runs it. */
-  readonly main: boolean;
 }
 
-export const tiers: readonly Tier[] = [
-  { name: "unit", needsHosts: false, main: true },
-  { name: "integration", needsHosts: false, main: true },
-  { name: "scenario", needsHosts: true, main: true },
-  { name: "sim", needsHosts: false, main: true },
-  { name: "faults", needsHosts: true, main: true },
-  // A machine has its own kernel: too much beside other tests.
-  { name: "machine", needsHosts: true, main: false },
-];
+export const tiers: Readonly<Record<TierName, Tier>> = {
+  unit: { name: "unit", needsHosts: false },
+  integration: { name: "integration", needsHosts: false },
+  scenario: { name: "scenario", needsHosts: true },
+  sim: { name: "sim", needsHosts: false },
+  faults: { name: "faults", needsHosts: true },
+  machine: { name: "machine", needsHosts: true },
+};
+
+/** `npm test` leaves out the files that end with this, and `npm run test:all` runs them. */
+export const slowSuffix = ".slow.test.ts";
