@@ -1,19 +1,52 @@
-/** The types of this file declare only the fields that k8sd reads or writes. */
-export interface ObjectMeta {
-  readonly name?: string;
-  readonly namespace?: string;
-  readonly uid?: string;
-  readonly resourceVersion?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Set while the object is being deleted. Its finalizers, and for a Pod kubelet, still have to finish. */
-  readonly deletionTimestamp?: string;
-  readonly deletionGracePeriodSeconds?: number;
-  readonly creationTimestamp?: string;
-  /** The clients that set the object's fields. */
-  readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
-  readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[];
-}
+import type { ILabelSelector, IObjectMeta } from "@kubernetes-models/apimachinery/apis/meta/v1";
+import type { IGatewayClass } from "@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/GatewayClass";
+import type { ICustomResourceDefinition } from "kubernetes-models/apiextensions.k8s.io/v1";
+import type { IAPIService } from "kubernetes-models/apiregistration.k8s.io/v1";
+import type { IDaemonSet, IDeployment } from "kubernetes-models/apps/v1";
+import type { ICertificateSigningRequest } from "kubernetes-models/certificates.k8s.io/v1";
+import type { ILease } from "kubernetes-models/coordination.k8s.io/v1";
+import type { IEndpointSlice } from "kubernetes-models/discovery.k8s.io/v1";
+import type {
+  IIngressClass,
+  INetworkPolicy,
+  INetworkPolicyPeer,
+  INetworkPolicyPort,
+} from "kubernetes-models/networking.k8s.io/v1";
+import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1";
+import type {
+  IClusterRole,
+  IClusterRoleBinding,
+  IPolicyRule,
+  IRole,
+  IRoleBinding,
+  IRoleRef,
+  ISubject,
+} from "kubernetes-models/rbac.authorization.k8s.io/v1";
+import type { IStorageClass } from "kubernetes-models/storage.k8s.io/v1";
+import type {
+  IConfigMap,
+  IContainer,
+  IContainerPort,
+  IEnvVar,
+  IEvent,
+  INamespace,
+  INode,
+  IPod,
+  IPodSpec,
+  ISecret,
+  ISecurityContext,
+  IService,
+  IServiceAccount,
+  IToleration,
+  IVolume,
+  IVolumeMount,
+} from "kubernetes-models/v1";
+import type { CustomResource } from "./custom-resources.ts";
+
+/** A type of the API, read-only at every depth. */
+export type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T;
+
+export type ObjectMeta = Frozen<IObjectMeta>;
 
 export interface KubeObject {
   readonly apiVersion?: string;
@@ -21,14 +54,55 @@ export interface KubeObject {
   readonly metadata?: ObjectMeta;
 }
 
-/** A complete object as it is sent to the API. */
-export interface Manifest extends KubeObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: ObjectMeta & { readonly name: string };
-  readonly [field: string]: unknown;
-}
+/** An object as k8sd reads it. The items of a list have no `apiVersion` and `kind`. */
+export type Observed<T> = KubeObject & Frozen<Partial<Omit<T, keyof KubeObject>>>;
 
+type Applied<T> = T extends unknown
+  ? Frozen<Omit<T, "metadata" | "status">> & { readonly metadata: ObjectMeta & { readonly name: string } }
+  : never;
+
+/**
+ * A complete object as it is sent to the API, of one of the kinds that k8sd applies. The compiler finds a misspelt field only in
+ * a literal with a declared type, so a part that is written elsewhere needs one too, such as `Container`.
+ */
+export type Manifest = Applied<
+  | IAPIService
+  | IClusterRole
+  | IClusterRoleBinding
+  | IConfigMap
+  | ICustomResourceDefinition
+  | IDaemonSet
+  | IDeployment
+  | IGatewayClass
+  | IIngressClass
+  | INamespace
+  | IPod
+  | IPodDisruptionBudget
+  | IRole
+  | IRoleBinding
+  | ISecret
+  | IService
+  | IServiceAccount
+  | IStorageClass
+  | CustomResource
+>;
+
+export type Container = Frozen<IContainer>;
+export type ContainerPort = Frozen<IContainerPort>;
+export type EnvVar = Frozen<IEnvVar>;
+export type LabelSelector = Frozen<ILabelSelector>;
+export type NetworkPolicyPeer = Frozen<INetworkPolicyPeer>;
+export type NetworkPolicyPort = Frozen<INetworkPolicyPort>;
+export type PodSpec = Frozen<IPodSpec>;
+export type PolicyRule = Frozen<IPolicyRule>;
+export type RoleRef = Frozen<IRoleRef>;
+export type SecurityContext = Frozen<ISecurityContext>;
+export type Subject = Frozen<ISubject>;
+export type Toleration = Frozen<IToleration>;
+export type Volume = Frozen<IVolume>;
+export type VolumeMount = Frozen<IVolumeMount>;
+
+/** The fields that the conditions of all kinds share. */
 export interface Condition {
   readonly type: string;
   readonly status: string;
@@ -36,150 +110,17 @@ export interface Condition {
   readonly message?: string;
 }
 
-export interface Node extends KubeObject {
-  readonly spec?: {
-    readonly podCIDR?: string;
-    readonly podCIDRs?: readonly string[];
-    readonly unschedulable?: boolean;
-    readonly taints?: readonly { readonly key: string; readonly effect: string; readonly timeAdded?: string }[];
-  };
-  readonly status?: {
-    readonly conditions?: readonly Condition[];
-    readonly addresses?: readonly { readonly type: string; readonly address: string }[];
-    readonly nodeInfo?: { readonly kubeletVersion?: string; readonly bootID?: string };
-  };
-}
-
-export interface ConfigMap extends KubeObject {
-  readonly data?: Readonly<Record<string, string>>;
-}
-
-export interface Secret extends KubeObject {
-  /** In base64. */
-  readonly data?: Readonly<Record<string, string>>;
-}
-
-export interface ContainerStatus {
-  readonly name: string;
-  readonly ready: boolean;
-  readonly state?: { readonly waiting?: { readonly reason?: string; readonly message?: string } };
-  readonly lastState?: { readonly terminated?: { readonly exitCode: number; readonly message?: string } };
-}
-
-export interface ContainerPort {
-  readonly name?: string;
-  readonly containerPort: number;
-  /** "TCP" unless it is "UDP" or "SCTP". */
-  readonly protocol?: string;
-}
-
-export interface Pod extends KubeObject {
-  readonly spec?: {
-    readonly nodeName?: string;
-    readonly hostNetwork?: boolean;
-    readonly priority?: number;
-    readonly containers?: readonly { readonly ports?: readonly ContainerPort[] }[];
-    readonly initContainers?: readonly { readonly ports?: readonly ContainerPort[] }[];
-  };
-  readonly status?: {
-    readonly phase?: string;
-    readonly podIP?: string;
-    /** One for each IP family. */
-    readonly podIPs?: readonly { readonly ip?: string }[];
-    readonly conditions?: readonly Condition[];
-    readonly containerStatuses?: readonly ContainerStatus[];
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-  };
-}
-
-export interface Event extends KubeObject {
-  readonly type?: "Normal" | "Warning";
-  readonly involvedObject?: {
-    readonly apiVersion?: string;
-    readonly kind?: string;
-    readonly namespace?: string;
-    readonly name?: string;
-    readonly uid?: string;
-  };
-  readonly source?: { readonly component: string };
-  readonly firstTimestamp?: string;
-  readonly lastTimestamp?: string;
-  readonly reason?: string;
-  readonly message?: string;
-}
-
-/** A group of the API that another server answers, for example the metrics server. */
-export interface ApiService extends KubeObject {
-  readonly status?: { readonly conditions?: readonly Condition[] };
-}
-
-export interface CustomResourceDefinition extends KubeObject {
-  readonly spec?: {
-    readonly group: string;
-    readonly names: { readonly plural: string };
-    readonly scope: string;
-    readonly versions: readonly { readonly name: string; readonly served?: boolean; readonly storage: boolean }[];
-  };
-}
-
-export interface Lease extends KubeObject {
-  readonly spec?: { readonly holderIdentity?: string; readonly renewTime?: string };
-}
-
-export interface EndpointSlice extends KubeObject {
-  readonly endpoints?: readonly { readonly conditions?: { readonly ready?: boolean } }[] | null;
-}
-
-export interface CertificateSigningRequest extends KubeObject {
-  readonly spec?: {
-    /** PKCS#10 in PEM, in base64. */
-    readonly request?: string;
-    readonly signerName?: string;
-    /** The client that created the object, as kube-apiserver authenticated it. */
-    readonly username?: string;
-    readonly groups?: readonly string[];
-    readonly usages?: readonly string[];
-    readonly expirationSeconds?: number;
-  };
-  readonly status?: { readonly conditions?: readonly Condition[]; readonly certificate?: string };
-}
-
-export interface LabelSelector {
-  readonly matchLabels?: Readonly<Record<string, string>>;
-  readonly matchExpressions?: readonly {
-    readonly key: string;
-    readonly operator: string;
-    readonly values?: readonly string[];
-  }[];
-}
-
-export interface NetworkPolicyPeer {
-  readonly podSelector?: LabelSelector;
-  readonly namespaceSelector?: LabelSelector;
-  readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] };
-}
-
-export interface NetworkPolicyPort {
-  readonly protocol?: string;
-  /** A number, or the name of a container's port. */
-  readonly port?: number | string;
-  readonly endPort?: number;
-}
-
-export interface NetworkPolicy extends KubeObject {
-  readonly spec?: {
-    readonly podSelector?: LabelSelector;
-    readonly policyTypes?: readonly string[];
-    readonly ingress?: readonly {
-      readonly from?: readonly NetworkPolicyPeer[];
-      readonly ports?: readonly NetworkPolicyPort[];
-    }[];
-    readonly egress?: readonly {
-      readonly to?: readonly NetworkPolicyPeer[];
-      readonly ports?: readonly NetworkPolicyPort[];
-    }[];
-  };
-}
+export type ApiService = Observed<IAPIService>;
+export type CertificateSigningRequest = Observed<ICertificateSigningRequest>;
+export type ConfigMap = Observed<IConfigMap>;
+export type CustomResourceDefinition = Observed<ICustomResourceDefinition>;
+export type EndpointSlice = Observed<IEndpointSlice>;
+export type Event = Observed<IEvent>;
+export type Lease = Observed<ILease>;
+export type NetworkPolicy = Observed<INetworkPolicy>;
+export type Node = Observed<INode>;
+export type Pod = Observed<IPod>;
+export type Secret = Observed<ISecret>;
 
 /** The API path of a type of objects. */
 export interface Resource<T extends KubeObject> {

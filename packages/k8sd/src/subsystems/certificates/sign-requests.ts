@@ -57,7 +57,7 @@ export function signRequests(deps: RequestSignerDeps): Controller {
     const member = deps.members().find((each) => each.name === name && each.state === "active");
     if (member === undefined) throw refuse(`${name} is not a member of this cluster`);
     const wanted = ["digital signature", "key encipherment", ...row.usages.map((usage) => `${usage} auth`)];
-    if (usages.length !== wanted.length || !wanted.every((usage) => usages.includes(usage)))
+    if (usages.length !== wanted.length || !wanted.every((usage) => usages.some((given) => given === usage)))
       throw refuse(`its usages are not ${wanted.join(", ")}`);
     const csr = Buffer.from(request, "base64").toString("utf8");
     const requester = { node: identityOf({ ...member, nodeId: member.id }, deps.node().config), role: member.role };

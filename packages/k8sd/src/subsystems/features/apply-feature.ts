@@ -59,10 +59,9 @@ export async function applyFeature(
  * False for an APIService without a server. While such an object exists, the API server cannot delete any Namespace, and kubectl
  * waits for it.
  */
-async function hasServer({ kind, spec }: Manifest, kube: KubeClient, signal: AbortSignal): Promise<boolean> {
-  if (kind !== "APIService") return true;
-  const { service } = spec as { readonly service?: { readonly name: string; readonly namespace: string } };
-  if (service === undefined) return true;
+async function hasServer(manifest: Manifest, kube: KubeClient, signal: AbortSignal): Promise<boolean> {
+  const service = manifest.kind === "APIService" ? manifest.spec?.service : undefined;
+  if (service?.namespace === undefined) return true;
   const { items } = await kube.list(endpointSlices, {
     namespace: service.namespace,
     labelSelector: `kubernetes.io/service-name=${service.name}`,

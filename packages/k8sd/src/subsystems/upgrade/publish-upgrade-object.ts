@@ -1,4 +1,5 @@
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import type { IJSONSchemaProps } from "kubernetes-models/apiextensions.k8s.io/v1";
 import { annotation, annotationFlag } from "../../core/config/annotations.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import type { KubeObject, Manifest, Resource } from "../../core/kube/resources.ts";
@@ -23,7 +24,7 @@ const group = "k8sd.io";
 const version = "v1alpha";
 const upgrades: Resource<UpgradeObject> = { api: `/apis/${group}/${version}`, plural: "upgrades", namespaced: false };
 
-const text = { type: "string" } as const;
+const text: IJSONSchemaProps = { type: "string" };
 const definition: Manifest = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

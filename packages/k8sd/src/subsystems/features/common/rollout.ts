@@ -1,13 +1,7 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
+import type { IDaemonSet, IDeployment } from "kubernetes-models/apps/v1";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import {
-  type Condition,
-  type KubeObject,
-  type ObjectMeta,
-  type Pod,
-  pods,
-  type Resource,
-} from "../../../core/kube/resources.ts";
+import { type Observed, type Pod, pods, type Resource } from "../../../core/kube/resources.ts";
 
 export interface WorkloadRef {
   readonly kind: "Deployment" | "DaemonSet";
@@ -15,43 +9,14 @@ export interface WorkloadRef {
   readonly name: string;
 }
 
-interface Workload extends KubeObject {
-  readonly metadata?: ObjectMeta & { readonly generation?: number };
-  readonly spec?: {
-    readonly replicas?: number;
-    readonly selector?: { readonly matchLabels?: Readonly<Record<string, string>> };
-  };
-  readonly status?: {
-    /** The generation that the other fields describe. */
-    readonly observedGeneration?: number;
-    /** Of a Deployment. */
-    readonly replicas?: number;
-    readonly updatedReplicas?: number;
-    readonly availableReplicas?: number;
-    /** Of a DaemonSet. */
-    readonly desiredNumberScheduled?: number;
-    readonly updatedNumberScheduled?: number;
-    readonly numberAvailable?: number;
-  };
-}
-
-interface StartingPod extends Pod {
-  readonly status?: Pod["status"] & {
-    readonly containerStatuses?: readonly {
-      readonly image?: string;
-      readonly ready?: boolean;
-      readonly state?: { readonly waiting?: { readonly reason?: string; readonly message?: string } };
-    }[];
-  };
-}
+/** The status has the fields of one of the two kinds. */
+type Workload = Observed<Pick<IDeployment, "spec"> & { status: Partial<IDeployment["status"] & IDaemonSet["status"]> }>;
 
 const workloads: { readonly [K in WorkloadRef["kind"]]: Resource<Workload> } = {
   Deployment: { api: "/apis/apps/v1", plural: "deployments", namespaced: true },
   DaemonSet: { api: "/apis/apps/v1", plural: "daemonsets", namespaced: true },
 };
 type Reader = Pick<KubeClient, "get" | "list">;
-
-const startingPods: Resource<StartingPod> = { api: pods.api, plural: pods.plural, namespaced: true };
 
 /**
  * Explains why a workload does not run, or still runs its previous version. Some missing Pods are no problem: a node may be down.
@@ -63,7 +28,7 @@ export async function rolloutProblem(kube: Reader, ref: WorkloadRef, signal: Abo
   if (isRolledOut(ref.kind, workload)) return undefined;
   const labels = Object.entries(workload.spec?.selector?.matchLabels ?? {}).map((pair) => pair.join("="));
   const { namespace } = ref;
-  const { items } = await kube.list(startingPods, { namespace, labelSelector: labels.join(","), signal });
+  const { items } = await kube.list(pods, { namespace, labelSelector: labels.join(","), signal });
   return items.map(startProblem).find((problem) => problem !== undefined) ?? `${ref.name} is starting`;
 }
 
@@ -90,10 +55,10 @@ function isRolledOut(kind: WorkloadRef["kind"], { metadata, spec, status = {} }:
   return updatedReplicas >= (spec?.replicas ?? 1) && replicas <= updatedReplicas && availableReplicas > 0;
 }
 
-function startProblem({ status }: StartingPod): string | undefined {
-  const scheduled = status?.conditions?.find(({ type }: Condition) => type === "PodScheduled");
+function startProblem({ status }: Pod): string | undefined {
+  const scheduled = status?.conditions?.find(({ type }) => type === "PodScheduled");
   if (scheduled?.status === "False") return `no node can run its Pod: ${scheduled.message ?? ""}`;
-  for (const { image = "", state } of status?.containerStatuses ?? []) {
+  for (const { image, state } of status?.containerStatuses ?? []) {
     const { reason = "", message = "" } = state?.waiting ?? {};
     if (/^(ErrImagePull|ImagePullBackOff|ErrImageNeverPull)$/.test(reason)) {
       return `cannot pull ${image}. Let the nodes reach its registry, or import an archive of the image on each node.`;

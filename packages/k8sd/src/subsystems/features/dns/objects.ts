@@ -1,8 +1,15 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
+import type {
+  IConfigMapProjection,
+  IKeyToPath,
+  IPodAffinityTerm,
+  IPreferredSchedulingTerm,
+  IServiceSpec,
+} from "kubernetes-models/v1";
 import { featureImages } from "../../../core/components/feature-images.ts";
 import { createPaths, snapDirectories } from "../../../core/host/paths.ts";
-import type { Manifest } from "../../../core/kube/resources.ts";
+import type { Container, Frozen, Manifest, ObjectMeta } from "../../../core/kube/resources.ts";
 import type { FeatureFacts } from "../common/feature.ts";
 import { probes, systemTolerations } from "../common/system-pods.ts";
 
@@ -10,7 +17,7 @@ export const coredns = { kind: "Deployment", namespace: "kube-system", name: "co
 
 const { namespace, name } = coredns;
 const selector = { "app.kubernetes.io/instance": "ck-dns", "app.kubernetes.io/name": name, "k8s-app": name };
-const metadata = { name, namespace, labels: selector };
+const metadata = { name, namespace, labels: selector } satisfies ObjectMeta;
 const rbac = "rbac.authorization.k8s.io";
 
 /** Each node writes its name servers there; see `follow-name-servers.ts`. The path is the same on all nodes. */
@@ -23,6 +30,8 @@ export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonl
   // One on each of two nodes. A third would not make a query faster.
   const replicas = nodes > 1 ? 2 : 1;
   const configuration = corefile(clusterDomain(config));
+  const clusterIP = config.kubelet["cluster-dns"];
+  const address: IServiceSpec = clusterIP === undefined ? {} : { clusterIP };
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     {
@@ -52,7 +61,7 @@ export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonl
       kind: "Service",
       metadata,
       spec: {
-        clusterIP: config.kubelet["cluster-dns"],
+        ...address,
         // A dead node then costs nothing on the nodes with a replica of their own.
         trafficDistribution: "PreferSameNode",
         selector,
@@ -65,18 +74,16 @@ export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonl
     },
     deployment(replicas, configuration),
     // It would keep the last node from being drained.
-    ...(readyNodes < 2
-      ? []
-      : [
-          {
-            apiVersion: "policy/v1",
-            kind: "PodDisruptionBudget",
-            metadata,
-            spec: { maxUnavailable: 1, selector: { matchLabels: selector }, unhealthyPodEvictionPolicy: "AlwaysAllow" },
-          },
-        ]),
+    ...(readyNodes < 2 ? [] : [budget]),
   ];
 }
+
+const budget: Manifest = {
+  apiVersion: "policy/v1",
+  kind: "PodDisruptionBudget",
+  metadata,
+  spec: { maxUnavailable: 1, selector: { matchLabels: selector }, unhealthyPodEvictionPolicy: "AlwaysAllow" },
+};
 
 /** The key is empty when kubelet gets no domain. */
 export function clusterDomain({ kubelet }: FeatureFacts["config"]): string {
@@ -155,10 +162,13 @@ function deployment(replicas: number, configuration: string): Manifest {
 }
 
 /** CoreDNS warns every ten seconds when there is no file. */
-const noSettings = { name, items: ["none.override", "none.server"].map((path) => ({ key: "none", path })) };
+const noSettings: Frozen<IConfigMapProjection> = {
+  name,
+  items: ["none.override", "none.server"].map((path): IKeyToPath => ({ key: "none", path })),
+};
 
 /** Never two on one node: a second replica waits for a second node. The next version's Pods may start beside the old ones. */
-const apart = {
+const apart: Frozen<IPodAffinityTerm> = {
   topologyKey: "kubernetes.io/hostname",
   labelSelector: { matchLabels: selector },
   matchLabelKeys: ["pod-template-hash"],
@@ -168,12 +178,12 @@ const apart = {
  * During an upgrade, workers may have a k8sd that does not write the directory yet, and CoreDNS waits for it there. Control planes
  * are upgraded first.
  */
-const first = {
+const first: Frozen<IPreferredSchedulingTerm> = {
   weight: 100,
   preference: { matchExpressions: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists" }] },
 };
 
-const container = {
+const container: Container = {
   name,
   image: featureImages.coredns,
   imagePullPolicy: "IfNotPresent",

@@ -1,6 +1,7 @@
+import type { IGatewayClass } from "@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/GatewayClass";
 import { imageVersion } from "../../../core/components/feature-images.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import type { Condition, KubeObject, Manifest, Resource } from "../../../core/kube/resources.ts";
+import type { Manifest, Observed, Resource } from "../../../core/kube/resources.ts";
 import type { Feature, FeatureFacts, Observation } from "../common/feature.ts";
 import { rolloutProblem } from "../common/rollout.ts";
 import { gatewayClass, needsTraefik, traefikRef } from "../traefik/objects.ts";
@@ -26,10 +27,11 @@ const classForGateways: Manifest = {
   spec: { controllerName: "traefik.io/gateway-controller" },
 };
 
-interface GatewayClass extends KubeObject {
-  readonly status?: { readonly conditions?: readonly Condition[] };
-}
-const gatewayClasses: Resource<GatewayClass> = { api: `/apis/${api}`, plural: "gatewayclasses", namespaced: false };
+const gatewayClasses: Resource<Observed<IGatewayClass>> = {
+  api: `/apis/${api}`,
+  plural: "gatewayclasses",
+  namespaced: false,
+};
 
 export async function observeGateway(
   facts: Pick<FeatureFacts, "config" | "hasGateways">,

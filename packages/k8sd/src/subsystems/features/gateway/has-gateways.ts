@@ -1,12 +1,10 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
+import type { IGateway } from "@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/Gateway";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import type { KubeObject, Resource } from "../../../core/kube/resources.ts";
+import type { Observed, Resource } from "../../../core/kube/resources.ts";
 import { gatewayClass } from "../traefik/objects.ts";
 
-interface Gateway extends KubeObject {
-  readonly spec?: { readonly gatewayClassName?: string };
-}
-const gateways: Resource<Gateway> = {
+const gateways: Resource<Observed<IGateway>> = {
   api: "/apis/gateway.networking.k8s.io/v1",
   plural: "gateways",
   namespaced: true,

@@ -1,7 +1,7 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
 import { imageVersion } from "../../../core/components/feature-images.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import type { KubeObject, Manifest, Resource } from "../../../core/kube/resources.ts";
+import { type Manifest, secrets } from "../../../core/kube/resources.ts";
 import type { Feature, FeatureFacts, Observation } from "../common/feature.ts";
 import { rolloutProblem } from "../common/rollout.ts";
 import { ingressClass, traefikRef } from "../traefik/objects.ts";
@@ -22,8 +22,6 @@ const classForIngresses: Manifest = {
   metadata: { name: ingressClass },
   spec: { controller: "traefik.io/ingress-controller" },
 };
-
-const secrets: Resource<KubeObject> = { api: "/api/v1", plural: "secrets", namespaced: true };
 
 export async function observeIngress(
   { config }: Pick<FeatureFacts, "config">,

@@ -1,6 +1,7 @@
+import type { IResourceRequirements } from "kubernetes-models/v1";
 import { featureImages } from "../../../core/components/feature-images.ts";
-import type { Manifest } from "../../../core/kube/resources.ts";
-import { probes, systemTolerations, unprivileged } from "../common/system-pods.ts";
+import type { EnvVar, Manifest, PodSpec } from "../../../core/kube/resources.ts";
+import { type HttpCheck, type Probes, probes, systemTolerations, unprivileged } from "../common/system-pods.ts";
 import { accounts, labels, namespace } from "./rights.ts";
 
 export const controllerRef = { kind: "Deployment", namespace, name: "controller" } as const;
@@ -10,7 +11,7 @@ const metricsPort = 9120;
 const healthPort = 17_472;
 
 /** Both programs have 60 MB of memory in use. */
-const resources = { requests: { cpu: "10m", memory: "64Mi" } };
+const resources: IResourceRequirements = { requests: { cpu: "10m", memory: "64Mi" } };
 
 /** Interfaces that lead to Pods and virtual machines of the node alone. */
 const innerInterfaces = [
@@ -123,7 +124,7 @@ export const metallb: readonly Manifest[] = [
   speaker,
 ];
 
-function workload(ref: typeof controllerRef | typeof speakerRef, pod: Readonly<Record<string, unknown>>): Manifest {
+function workload(ref: typeof controllerRef | typeof speakerRef, pod: PodSpec): Manifest {
   const selected = { ...labels, component: ref.name };
   return {
     apiVersion: "apps/v1",
@@ -139,12 +140,13 @@ function workload(ref: typeof controllerRef | typeof speakerRef, pod: Readonly<R
   };
 }
 
-function variable(name: string, fieldPath: string) {
+function variable(name: string, fieldPath: string): EnvVar {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
 }
 
 /** @param host the speaker listens on its node's loopback address */
-function healthProbes(host?: string) {
-  const check = (path: string) => ({ path, port: healthPort, ...(host === undefined ? {} : { host }) });
+function healthProbes(host?: string): Probes {
+  const check = (path: string): HttpCheck =>
+    host === undefined ? { path, port: healthPort } : { path, port: healthPort, host };
   return probes(check("/healthz"), check("/readyz"));
 }

@@ -3,7 +3,7 @@ import { bgpPeers } from "../../../core/config/bgp-peers.ts";
 import { advertisesAllPools } from "../../../core/config/load-balancer.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import { fieldManager, type KubeClient } from "../../../core/kube/kube-client.ts";
-import { type Event, events, type KubeObject, nodes, type Resource } from "../../../core/kube/resources.ts";
+import { events, type KubeObject, nodes, type Resource } from "../../../core/kube/resources.ts";
 import type { FeatureFacts, Observation } from "../common/feature.ts";
 import { rolloutProblem } from "../common/rollout.ts";
 import { ownAnnouncement, poolAddresses } from "./announcements.ts";
@@ -26,11 +26,6 @@ const settingsStates: Resource<SettingsState> = {
   plural: "configurationstates",
   namespaced: true,
 };
-
-interface ServiceEvent extends Event {
-  readonly involvedObject?: { readonly kind?: string; readonly namespace?: string; readonly name?: string };
-}
-const serviceEvents: Resource<ServiceEvent> = { api: events.api, plural: events.plural, namespaced: true };
 
 /** MetalLB never uses nodes with this label. */
 const excluded = "node.kubernetes.io/exclude-from-external-load-balancers";
@@ -110,7 +105,7 @@ async function nodeProblem(kube: Reader, signal: AbortSignal): Promise<string | 
 async function interfaceProblem(config: ClusterConfig, kube: Reader, signal: AbortSignal): Promise<string | undefined> {
   const { "l2-mode": l2, "l2-interfaces": interfaces = [] } = config["load-balancer"];
   if (l2 !== true || interfaces.length === 0) return undefined;
-  const { items } = await kube.list(serviceEvents, { fieldSelector: "reason=announceFailed", signal });
+  const { items } = await kube.list(events, { fieldSelector: "reason=announceFailed", signal });
   if (items.length === 0) return undefined;
   const { metadata } = await kube.get(setting("l2advertisements"), ownAnnouncement, { signal });
   const chosenAt = metadata?.managedFields?.find(({ manager }) => manager === fieldManager)?.time ?? "";

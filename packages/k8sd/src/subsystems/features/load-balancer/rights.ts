@@ -1,33 +1,26 @@
-import type { Manifest } from "../../../core/kube/resources.ts";
+import type { Manifest, ObjectMeta, PolicyRule, Subject } from "../../../core/kube/resources.ts";
 
 export const namespace = "metallb-system";
 export const labels = { app: "metallb" };
 
-interface Rule {
-  readonly apiGroups: readonly string[];
-  readonly resources: readonly string[];
-  readonly resourceNames?: readonly string[];
-  readonly verbs: readonly string[];
-}
-
 interface Rights {
   /** In MetalLB's namespace. */
-  readonly own: readonly Rule[];
-  readonly cluster: readonly Rule[];
+  readonly own: readonly PolicyRule[];
+  readonly cluster: readonly PolicyRule[];
 }
 
 const read = ["get", "list", "watch"];
 const readAndWrite = [...read, "create", "delete", "patch", "update"];
-const events: Rule = { apiGroups: [""], resources: ["events"], verbs: ["create", "patch"] };
+const events: PolicyRule = { apiGroups: [""], resources: ["events"], verbs: ["create", "patch"] };
 
 /** Metrics are for callers whom Kubernetes lets read them. */
-const checkCallers: readonly Rule[] = [
+const checkCallers: readonly PolicyRule[] = [
   { apiGroups: ["authentication.k8s.io"], resources: ["tokenreviews"], verbs: ["create"] },
   { apiGroups: ["authorization.k8s.io"], resources: ["subjectaccessreviews"], verbs: ["create"] },
 ];
 
 /** What both programs read and write in their namespace. */
-const common: readonly Rule[] = [
+const common: readonly PolicyRule[] = [
   { apiGroups: [""], resources: ["pods"], verbs: ["get", "list"] },
   { apiGroups: [""], resources: ["secrets", "configmaps"], verbs: read },
   {
@@ -78,9 +71,9 @@ export const accounts: readonly Manifest[] = [...account("controller", controlle
 function account(name: string, { own, cluster }: Rights): readonly Manifest[] {
   const apiGroup = "rbac.authorization.k8s.io";
   const apiVersion = `${apiGroup}/v1`;
-  const subjects = [{ kind: "ServiceAccount", name, namespace }];
-  const here = { name, namespace, labels };
-  const everywhere = { name: `${namespace}:${name}`, labels };
+  const subjects: readonly Subject[] = [{ kind: "ServiceAccount", name, namespace }];
+  const here = { name, namespace, labels } satisfies ObjectMeta;
+  const everywhere = { name: `${namespace}:${name}`, labels } satisfies ObjectMeta;
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata: here },
     { apiVersion, kind: "Role", metadata: here, rules: own },

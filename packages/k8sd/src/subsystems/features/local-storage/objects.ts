@@ -1,5 +1,5 @@
 import { featureImages } from "../../../core/components/feature-images.ts";
-import { defaultClassAnnotation, type Manifest } from "../../../core/kube/resources.ts";
+import { defaultClassAnnotation, type Manifest, type Subject } from "../../../core/kube/resources.ts";
 import type { FeatureFacts } from "../common/feature.ts";
 import { probes, systemTolerations, unprivileged } from "../common/system-pods.ts";
 
@@ -49,7 +49,8 @@ export function localStorageObjects({
         },
       },
       provisioner: provisionerName,
-      reclaimPolicy: storage["reclaim-policy"],
+      // The validation allows only these, and "" for the API server's default.
+      reclaimPolicy: storage["reclaim-policy"] as "Delete" | "Retain",
       // The volume is created on the node that the scheduler chose for the Pod.
       volumeBindingMode: "WaitForFirstConsumer",
     },
@@ -69,7 +70,7 @@ case \${VOL_DIR%/*} in */rawfile-storage) chmod 700 "\${VOL_DIR%/*}" ;; esac
   teardown: '#!/bin/sh\nset -eu\nrm -rf "$VOL_DIR"\n',
 };
 
-const helperPod = {
+const helperPod: Manifest = {
   apiVersion: "v1",
   kind: "Pod",
   metadata: { name: "local-path-helper" },
@@ -84,7 +85,7 @@ const helperPod = {
 };
 
 function permissions(): readonly Manifest[] {
-  const subjects = [{ kind: "ServiceAccount", name, namespace }];
+  const subjects: readonly Subject[] = [{ kind: "ServiceAccount", name, namespace }];
   const read = ["get", "list", "watch"];
   const write = [...read, "create", "patch", "update", "delete"];
   return [

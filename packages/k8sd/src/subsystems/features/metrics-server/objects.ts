@@ -1,8 +1,8 @@
 import { featureImages } from "../../../core/components/feature-images.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
-import type { Manifest } from "../../../core/kube/resources.ts";
+import type { Manifest, RoleRef, Subject } from "../../../core/kube/resources.ts";
 import type { FeatureFacts } from "../common/feature.ts";
-import { probes, systemTolerations, unprivileged } from "../common/system-pods.ts";
+import { type HttpCheck, probes, systemTolerations, unprivileged } from "../common/system-pods.ts";
 
 export const server = { kind: "Deployment", namespace: "kube-system", name: "metrics-server" } as const;
 export const metricsApi = "v1beta1.metrics.k8s.io";
@@ -45,8 +45,8 @@ export function metricsServerObjects({ config }: Pick<FeatureFacts, "config">): 
 
 function permissions(): readonly Manifest[] {
   const aggregated = ["view", "edit", "admin"].map((role) => [`${rbac}/aggregate-to-${role}`, "true"] as const);
-  const subjects = [{ kind: "ServiceAccount", name, namespace }];
-  const clusterRole = (role: string) => ({ apiGroup: rbac, kind: "ClusterRole", name: role });
+  const subjects: readonly Subject[] = [{ kind: "ServiceAccount", name, namespace }];
+  const clusterRole = (role: string): RoleRef => ({ apiGroup: rbac, kind: "ClusterRole", name: role });
   return [
     {
       apiVersion: `${rbac}/v1`,
@@ -89,7 +89,7 @@ function permissions(): readonly Manifest[] {
 
 function deployment(config: Pick<ClusterConfig, "annotations">): Manifest {
   const image = imageOf(config);
-  const check = (path: string) => ({ path, port: "https", scheme: "HTTPS" }) as const;
+  const check = (path: string): HttpCheck => ({ path, port: "https", scheme: "HTTPS" });
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",

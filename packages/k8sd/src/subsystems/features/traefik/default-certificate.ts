@@ -1,4 +1,4 @@
-import type { Manifest } from "../../../core/kube/resources.ts";
+import type { Manifest, Volume, VolumeMount } from "../../../core/kube/resources.ts";
 
 export const certificateDirectory = "/etc/traefik/default-certificate";
 
@@ -10,8 +10,8 @@ interface Owner {
 
 interface DefaultCertificate {
   readonly objects: readonly Manifest[];
-  readonly volumes: readonly object[];
-  readonly mounts: readonly object[];
+  readonly volumes: readonly Volume[];
+  readonly mounts: readonly VolumeMount[];
 }
 
 /**

@@ -1,5 +1,5 @@
 import { featureImages } from "../../../core/components/feature-images.ts";
-import type { Manifest } from "../../../core/kube/resources.ts";
+import type { Manifest, ObjectMeta } from "../../../core/kube/resources.ts";
 import type { FeatureFacts } from "../common/feature.ts";
 import { probes, unprivileged } from "../common/system-pods.ts";
 import { certificateDirectory, defaultCertificate } from "./default-certificate.ts";
@@ -12,7 +12,7 @@ const labels = { "app.kubernetes.io/name": name };
 export const traefikRef = { kind: "DaemonSet", namespace, name } as const;
 
 /** Clients of Canonical Kubernetes read the address and the node ports of its ingress from this Service. */
-export const trafficService = { namespace, name: "cilium-ingress" } as const;
+export const trafficService = { namespace, name: "cilium-ingress" } as const satisfies ObjectMeta;
 
 /** Manifests for Canonical Kubernetes name these classes. */
 export const ingressClass = "cilium";

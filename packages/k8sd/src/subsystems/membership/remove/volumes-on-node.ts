@@ -1,25 +1,8 @@
+import type { INodeSelectorTerm, IPersistentVolume } from "kubernetes-models/v1";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import type { KubeObject, Resource } from "../../../core/kube/resources.ts";
+import type { Frozen, Observed, Resource } from "../../../core/kube/resources.ts";
 
-interface NodeSelectorTerm {
-  readonly matchExpressions?: readonly Requirement[];
-  readonly matchFields?: readonly Requirement[];
-}
-
-interface Requirement {
-  readonly key: string;
-  readonly operator: string;
-  readonly values?: readonly string[];
-}
-
-interface PersistentVolume extends KubeObject {
-  readonly spec?: {
-    readonly claimRef?: { readonly namespace?: string; readonly name?: string };
-    readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms?: readonly NodeSelectorTerm[] } };
-  };
-}
-
-const persistentVolumes: Resource<PersistentVolume> = {
+const persistentVolumes: Resource<Observed<IPersistentVolume>> = {
   api: "/api/v1",
   plural: "persistentvolumes",
   namespaced: false,
@@ -46,7 +29,7 @@ export async function volumesOnNode(
     .toSorted();
 }
 
-function isNode({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, nodeName: string): boolean {
+function isNode({ matchExpressions = [], matchFields = [] }: Frozen<INodeSelectorTerm>, nodeName: string): boolean {
   return [...matchExpressions, ...matchFields].some(
     ({ key, operator, values = [] }) =>
       (key === "kubernetes.io/hostname" || key === "metadata.name") &&

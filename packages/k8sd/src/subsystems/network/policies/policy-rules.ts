@@ -35,16 +35,16 @@ const families = [4, 6] as const;
 const directions = ["egress", "ingress"] as const;
 
 /** @returns undefined for a Pod that never has an address of its own or has none any more */
-export function policyPod({ metadata = {}, spec = {}, status = {} }: Pod): PolicyPod | undefined {
+export function policyPod({ metadata = {}, spec, status = {} }: Pod): PolicyPod | undefined {
   const given = [...(status.podIPs ?? []).map(({ ip }) => ip), status.podIP];
   const addresses = given.flatMap((ip) => (ip !== undefined && parseIp(ip) ? normalizeIp(ip) : []));
   // The address of a Pod that has ended may belong to another one.
   const hasEnded = status.phase === "Succeeded" || status.phase === "Failed";
-  if (spec.hostNetwork === true || hasEnded) return undefined;
-  const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
+  if (spec?.hostNetwork === true || hasEnded) return undefined;
+  const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   return {
     uid: metadata.uid ?? "",
-    node: spec.nodeName ?? "",
+    node: spec?.nodeName ?? "",
     namespace: metadata.namespace ?? "",
     labels: metadata.labels ?? {},
     addresses: [...new Set(addresses)],

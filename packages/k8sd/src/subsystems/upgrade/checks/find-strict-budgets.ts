@@ -1,22 +1,9 @@
+import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import { type KubeObject, nodes, type Pod, pods, type Resource } from "../../../core/kube/resources.ts";
+import { nodes, type Observed, type Pod, pods, type Resource } from "../../../core/kube/resources.ts";
 import { isOtherMinor, type Obstacle } from "./compare-versions.ts";
 
-interface Requirement {
-  readonly key: string;
-  readonly operator: string;
-  readonly values?: readonly string[];
-}
-
-interface DisruptionBudget extends KubeObject {
-  readonly spec?: {
-    readonly selector?: {
-      readonly matchLabels?: Readonly<Record<string, string>>;
-      readonly matchExpressions?: readonly Requirement[];
-    };
-  };
-  readonly status?: { readonly expectedPods?: number; readonly desiredHealthy?: number };
-}
+type DisruptionBudget = Observed<IPodDisruptionBudget>;
 
 const budgets: Resource<DisruptionBudget> = {
   api: "/apis/policy/v1",

@@ -8,7 +8,7 @@ import { createFeatureRecords, type FeatureRecords } from "../../../../src/subsy
 import { startApiServer, type TestApiServer } from "../../core/kube/api-server.ts";
 import { createTestCluster, signal } from "../membership/tokens/support.ts";
 
-const configMap = (name: string, data: object = {}): Manifest => ({
+const configMap = (name: string, data: Record<string, string> = {}): Manifest => ({
   apiVersion: "v1",
   kind: "ConfigMap",
   metadata: { name, namespace: "kube-system" },
@@ -144,7 +144,7 @@ describe("the objects of a feature", () => {
       apiVersion: "apiregistration.k8s.io/v1",
       kind: "APIService",
       metadata: { name: "v1.metrics" },
-      spec: { service },
+      spec: { service, groupPriorityMinimum: 100, versionPriority: 100 },
     };
     const slice = "/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices/m-1";
     const path = "/apis/apiregistration.k8s.io/v1/apiservices/v1.metrics";
@@ -164,7 +164,7 @@ describe("the objects of a feature", () => {
       apiVersion: "apps/v1",
       kind: "Deployment",
       metadata: { name: "web", namespace: "kube-system" },
-      spec: { selector: { matchLabels: { app: "web" } } },
+      spec: { selector: { matchLabels: { app: "web" } }, template: {} },
     };
     await apply(configMap("a"), deployment);
     const pod = "/api/v1/namespaces/kube-system/pods/web-1";
@@ -184,9 +184,9 @@ describe("the objects of a feature", () => {
       metadata: { name: "pools.lb.io" },
       spec: {
         group: "lb.io",
-        names: { plural: "pools" },
+        names: { kind: "Pool", plural: "pools" },
         scope: "Namespaced",
-        versions: [{ name: "v1", storage: true }],
+        versions: [{ name: "v1", served: true, storage: true }],
       },
     };
     await apply(namespace, definition);

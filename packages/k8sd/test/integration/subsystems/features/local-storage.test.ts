@@ -12,7 +12,7 @@ test.each([
   ["shared", "755"],
 ])("a new volume in %s is open to Pods, and its directory has the mode %s", async (name, mode) => {
   const objects = localStorageObjects({ config: applyDefaults(emptyClusterConfig()), otherDefaultClass: undefined });
-  const { setup } = (objects.find(({ kind }) => kind === "ConfigMap")?.data ?? {}) as { setup: string };
+  const setup = objects.find((object) => object.kind === "ConfigMap")?.data?.setup ?? "";
   await using base = await mkdtempDisposable(join(tmpdir(), "k8sd-volumes-"));
   const directory = join(base.path, name);
   await mkdir(directory, { mode: 0o755 });

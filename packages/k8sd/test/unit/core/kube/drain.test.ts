@@ -22,7 +22,7 @@ async function drainOf(lists: Pod[][], timeoutMs = 20_000, readyFor = Number.POS
   return { left, evicted, asked };
 }
 
-const pod = (name: string, phase: string, more: Pod["metadata"] = {}): Pod => ({
+const pod = (name: string, phase: "Pending" | "Running" | "Succeeded" | "Failed", more: Pod["metadata"] = {}): Pod => ({
   metadata: { name, uid: name, namespace: "default", ...more },
   status: { phase },
 });
@@ -34,7 +34,7 @@ test("a drain waits until kubelet has deleted the Pods, not only until their con
 });
 
 test("a drain ignores finished Pods and Pods that belong to the node", async () => {
-  const ofTheNode = { ownerReferences: [{ kind: "DaemonSet", name: "proxy" }] };
+  const ofTheNode = { ownerReferences: [{ kind: "DaemonSet", name: "proxy", apiVersion: "apps/v1", uid: "1" }] };
   const pods = [pod("job", "Succeeded"), pod("lost", "Failed"), pod("proxy", "Running", ofTheNode)];
   expect(await drainOf([pods])).toEqual({ left: [], evicted: [], asked: 1 });
 });
@@ -61,7 +61,7 @@ test("a drain tells why an eviction is refused", async () => {
 });
 
 test("a drain evicts critical Pods when the others have ended", async () => {
-  const storage = { ...pod("storage", "Running"), spec: { priority: 2_000_000_000 } };
+  const storage = { ...pod("storage", "Running"), spec: { containers: [], priority: 2_000_000_000 } };
   const { evicted } = await drainOf([[storage, pod("user", "Running")], [storage], []]);
   expect(evicted).toEqual(["user", "storage"]);
 });

@@ -4,8 +4,8 @@ import type { Node } from "../../../../src/core/kube/resources.ts";
 import { applyDisabledWorkloads } from "../../../../src/subsystems/agent-api/disabled-workloads.ts";
 
 const signal = new AbortController().signal;
-const own = { key: "own", effect: "NoSchedule" };
-const stopped = { key: "k8sd/workloads-disabled", effect: "NoExecute" };
+const own = { key: "own", effect: "NoSchedule" } as const;
+const stopped = { key: "k8sd/workloads-disabled", effect: "NoExecute" } as const;
 
 async function patchFor(spec: Node["spec"], disabled: boolean): Promise<object | undefined> {
   let sent: object | undefined;

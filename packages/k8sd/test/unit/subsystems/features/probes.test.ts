@@ -3,35 +3,24 @@ import { applyDefaults } from "../../../../src/core/config/defaults.ts";
 import { emptyClusterConfig } from "../../../../src/core/config/types.ts";
 import { allFeatures } from "../../../../src/subsystems/features/all-features.ts";
 
-interface Probe {
-  readonly periodSeconds: number;
-  readonly timeoutSeconds: number;
-  readonly failureThreshold?: number;
-}
-interface Workload {
-  readonly template: {
-    readonly spec: {
-      readonly containers: readonly { readonly livenessProbe: Probe; readonly readinessProbe: Probe }[];
-    };
-  };
-}
-
 test("programs of features are not restarted on a machine that is too busy for a quick answer", () => {
   const enabled = { enabled: true };
   const base = { ...emptyClusterConfig(), network: enabled, dns: enabled, ingress: enabled, gateway: enabled };
   const config = applyDefaults({ ...base, "load-balancer": enabled, "local-storage": enabled });
   const facts = { config, nodes: 1, readyNodes: 1, hasGateways: true };
   const workloads = allFeatures.flatMap((feature) =>
-    feature.objects(facts).flatMap((each) => (["Deployment", "DaemonSet"].includes(each.kind) ? [each] : [])),
+    feature.objects(facts).filter((each) => each.kind === "Deployment" || each.kind === "DaemonSet"),
   );
   expect(workloads.map(({ metadata }) => metadata?.name).toSorted()).toEqual([
     ...["ck-traefik", "controller", "coredns", "local-path-provisioner", "metrics-server", "speaker"],
   ]);
   for (const { metadata, spec } of workloads) {
-    for (const { livenessProbe, readinessProbe } of (spec as Workload).template.spec.containers) {
-      const { periodSeconds, failureThreshold = 3 } = livenessProbe;
+    for (const { livenessProbe, readinessProbe } of spec?.template.spec?.containers ?? []) {
+      const { periodSeconds = 10, failureThreshold = 3 } = livenessProbe ?? {};
       expect(periodSeconds * failureThreshold, metadata?.name).toBeGreaterThanOrEqual(120);
-      expect(Math.min(livenessProbe.timeoutSeconds, readinessProbe.timeoutSeconds)).toBeGreaterThanOrEqual(5);
+      expect(Math.min(livenessProbe?.timeoutSeconds ?? 1, readinessProbe?.timeoutSeconds ?? 1)).toBeGreaterThanOrEqual(
+        5,
+      );
     }
   }
 });

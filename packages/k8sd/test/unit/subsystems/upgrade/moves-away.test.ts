@@ -1,11 +1,16 @@
 import { expect, test } from "vitest";
 import { movesAway } from "../../../../src/subsystems/upgrade/moves-away.ts";
 
-const cordon = { key: "node.kubernetes.io/unschedulable", effect: "NoSchedule", timeAdded: "2026-05-01T10:00:00Z" };
+const cordon = {
+  key: "node.kubernetes.io/unschedulable",
+  effect: "NoSchedule",
+  timeAdded: "2026-05-01T10:00:00Z",
+} as const;
 const pod = (kind: string | undefined, time: string) => ({
   metadata: {
     creationTimestamp: `2026-05-01T${time}Z`,
-    ownerReferences: kind === undefined ? [] : [{ kind, name: "owner", controller: true }],
+    ownerReferences:
+      kind === undefined ? [] : [{ apiVersion: "apps/v1", kind, name: "owner", uid: "1", controller: true }],
   },
 });
 

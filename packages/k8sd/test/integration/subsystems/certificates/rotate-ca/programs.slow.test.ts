@@ -208,7 +208,11 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
     const signerOf = async (request: string): Promise<string> => {
       using kube = await kubeOf();
       const csr = createCsr({ commonName: "ann" }, { dns: [], ip: [] }, generateKey());
-      const spec = { request: btoa(csr), signerName: "kubernetes.io/kube-apiserver-client", usages: ["client auth"] };
+      const spec = {
+        request: btoa(csr),
+        signerName: "kubernetes.io/kube-apiserver-client",
+        usages: ["client auth"],
+      } as const;
       await kube.create(certificateSigningRequests, { metadata: { name: request }, spec }, { signal });
       const approved = { type: "Approved", status: "True", reason: "Test", message: "" };
       const ref = { name: request, subresource: "approval" };

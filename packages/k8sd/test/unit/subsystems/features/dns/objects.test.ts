@@ -42,7 +42,7 @@ describe("CoreDNS", () => {
 });
 
 test("forwards of users come before the one for all names", () => {
-  expect(objects(1).ConfigMap?.data).toMatchObject({
-    Corefile: expect.stringMatching(/import \S+\.override\n *import \/etc\/coredns-node\//),
+  expect(objects(1).ConfigMap).toMatchObject({
+    data: { Corefile: expect.stringMatching(/import \S+\.override\n *import \/etc\/coredns-node\//) },
   });
 });

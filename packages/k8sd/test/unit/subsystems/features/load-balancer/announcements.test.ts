@@ -8,7 +8,8 @@ type LoadBalancer = NonNullable<Parameters<typeof fromUserFacing>[0]["load-balan
 const name = "metallb-loadbalancer-ck-loadbalancer";
 const rendered = (loadBalancer: LoadBalancer, annotations: Record<string, string> = {}) =>
   announcements(applyDefaults(fromUserFacing({ "load-balancer": loadBalancer, annotations }))).map((manifest) => ({
-    [`${manifest.apiVersion} ${manifest.kind} ${manifest.metadata.namespace}/${manifest.metadata.name}`]: manifest.spec,
+    [`${manifest.apiVersion} ${manifest.kind} ${manifest.metadata.namespace}/${manifest.metadata.name}`]:
+      "spec" in manifest ? manifest.spec : undefined,
   }));
 const beta1 = (kind: string) => `metallb.io/v1beta1 ${kind} metallb-system/${name}`;
 const bgp = {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { NetworkPolicy } from "../../../../../src/core/kube/resources.ts";
+import type { NetworkPolicy, Pod } from "../../../../../src/core/kube/resources.ts";
 import {
   type PolicyPod,
   policyPod,
@@ -132,14 +132,14 @@ describe("rules of NetworkPolicies", () => {
 });
 
 describe("Pods for policies", () => {
-  const status = { phase: "Running", podIP: "10.1.0.5", podIPs: [{ ip: "10.1.0.5" }, { ip: "fd01::5" }] };
+  const status = { phase: "Running", podIP: "10.1.0.5", podIPs: [{ ip: "10.1.0.5" }, { ip: "fd01::5" }] } as const;
 
   test("have each address once", () => {
-    expect(policyPod({ spec: { nodeName: "n1" }, status })?.addresses).toEqual(["10.1.0.5", "fd01::5"]);
+    expect(policyPod({ spec: { nodeName: "n1", containers: [] }, status })?.addresses).toEqual(["10.1.0.5", "fd01::5"]);
   });
 
-  test.each([
-    ["uses its node's address", { spec: { hostNetwork: true }, status }],
+  test.each<[string, Pod]>([
+    ["uses its node's address", { spec: { hostNetwork: true, containers: [] }, status }],
     ["has ended", { status: { ...status, phase: "Succeeded" } }],
   ])("leave out one that %s", (_why, pod) => {
     expect(policyPod(pod)).toBeUndefined();
