@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { readdir, readFile, readlink } from "node:fs/promises";
 import { createServer } from "node:net";
 import { basename, join } from "node:path";
-
 import { errorCode, errorText } from "@k8sd/lib/app-error.ts";
 import type { Conflict, PortNeed } from "./host.ts";
 import { processIds } from "./processes.ts";
+import { readSockets } from "./sockets.ts";
 
 /** Finds ports that are needed twice, in use or not usable, by listening on each one for a moment. */
 export async function checkPorts(
@@ -138,10 +138,8 @@ async function findOwners(needs: readonly PortNeed[], proc: string): Promise<Rea
   const wanted = new Set(needs.map(({ protocol, port }) => `${protocol} ${port}`));
   const portOfInode = new Map<string, string>();
   for (const protocol of ["tcp", "udp"] as const) {
-    for (const family of ["", "6"]) {
-      for (const { inode, port } of await readSockets(join(proc, "net", `${protocol}${family}`), protocol)) {
-        if (wanted.has(`${protocol} ${port}`)) portOfInode.set(inode, `${protocol} ${port}`);
-      }
+    for (const { inode, localPort } of await readSockets(protocol, "listening", proc)) {
+      if (wanted.has(`${protocol} ${localPort}`)) portOfInode.set(inode, `${protocol} ${localPort}`);
     }
   }
   const owners = new Map<string, string>();
@@ -163,21 +161,6 @@ async function nameOf(process: string): Promise<string> {
   const file = await readlink(join(process, "exe")).catch(() => "");
   if (file !== "") return basename(file.replace(/ \(deleted\)$/, ""));
   return (await readFile(join(process, "comm"), "utf8").catch(() => "unknown")).trim();
-}
-
-/** Listening sockets. Fields: number, local address, remote address, state, …; inode is the tenth. */
-async function readSockets(path: string, protocol: "tcp" | "udp"): Promise<readonly { inode: string; port: number }[]> {
-  const listening = protocol === "tcp" ? "0A" : "07";
-  // A kernel without IPv6 has no table for it.
-  const text = await readFile(path, "utf8").catch(() => "");
-  return text.split("\n").flatMap((line) => {
-    const fields = line.trim().split(/\s+/);
-    const port = fields[1]?.split(":")[1];
-    const inode = fields[9];
-    return fields[3] === listening && port !== undefined && inode !== undefined
-      ? [{ inode, port: Number.parseInt(port, 16) }]
-      : [];
-  });
 }
 
 async function socketsOf(directory: string): Promise<readonly string[]> {

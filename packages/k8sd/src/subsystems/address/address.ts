@@ -1,4 +1,5 @@
 import type { Core } from "../../core/core.ts";
+import { readSockets } from "../../core/host/sockets.ts";
 import { storedFields } from "../../core/node/stored-node.ts";
 import { operation } from "../../core/operations/operation.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
@@ -7,6 +8,7 @@ import { createAddressExecutors } from "./executors.ts";
 import { followAddress } from "./follow-address.ts";
 import { createMoves } from "./move-member.ts";
 import { setAddressOperation } from "./plan.ts";
+import { reconnectEtcd } from "./reconnect-etcd.ts";
 import { reportOwnAddress } from "./report-own-address.ts";
 import { addressRoutes } from "./routes.ts";
 import { createSetAddress } from "./set-address.ts";
@@ -23,7 +25,7 @@ export function createAddress(core: Core, uses: { readonly recovery: Recovery })
         executors: createAddressExecutors(core),
       }),
     ],
-    controllers: [followAddress(core, own.start)],
+    controllers: [followAddress(core, own.start), reconnectEtcd(core, () => readSockets("tcp", "connected"))],
     memberControllers: ({ node, isControlPlane, datastore }) => [
       isControlPlane && reportOwnAddress(node, core),
       isControlPlane &&
