@@ -19,7 +19,12 @@ export const descriptors = createFileRegistry(fromJson(FileDescriptorSetSchema, 
 
 export const agentService = serviceNamed("agent.v1alpha1.AgentAPI");
 
-export function serviceNamed(name: string): DescService {
+/** Both have the same messages. Clients ask for the newer package first, and older clients only know the other. */
+export const reflectionServices = ["v1", "v1alpha"].map((version) =>
+  serviceNamed(`grpc.reflection.${version}.ServerReflection`),
+);
+
+function serviceNamed(name: string): DescService {
   const service = descriptors.getService(name);
   if (service === undefined) throw new Error(`no .proto file declares the service ${name}`);
   return service;

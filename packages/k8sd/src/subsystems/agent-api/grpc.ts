@@ -2,20 +2,19 @@ import { randomUUID, X509Certificate } from "node:crypto";
 import type { Duplex } from "node:stream";
 import type { DescService, JsonObject, JsonValue } from "@bufbuild/protobuf";
 import {
-  type handleBidiStreamingCall,
   type handleUnaryCall,
   Server,
   ServerCredentials,
+  type ServerDuplexStream,
   type ServerUnaryCall,
   type ServiceDefinition,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { bounds } from "@k8sd/api-types";
 import { type AgentCalls, authorize } from "./calls.ts";
-import { agentService, definitionOf } from "./descriptors.ts";
+import { agentService, definitionOf, reflectionServices } from "./descriptors.ts";
 import { toAgentError } from "./errors.ts";
 import { type AgentMethodName, agentMethods } from "./methods.ts";
-import { reflect, reflectionServices } from "./reflection.ts";
 import { callMs } from "./rest.ts";
 
 export interface AgentGrpc {
@@ -61,19 +60,20 @@ export function createAgentGrpc(call: AgentCalls, closing: AbortSignal): AgentGr
   );
   server.addService(definitionsOf(agentService), methods satisfies UntypedServiceImplementation);
 
-  const reflection: handleBidiStreamingCall<JsonObject, JsonObject> = (stream) => {
+  async function serveReflection(stream: ServerDuplexStream<JsonObject, JsonObject>): Promise<void> {
     try {
       authorize(certificateOf(stream), "viewer");
+      // Loaded on demand, because fleet managers do not use reflection.
+      const { reflect } = await import("./reflection.ts");
+      stream.on("data", (request: JsonObject) => stream.write(reflect(request)));
+      stream.on("end", () => stream.end());
     } catch (error) {
       const { code, message } = toAgentError(error, "");
       stream.emit("error", { code, details: message });
-      return;
     }
-    stream.on("data", (request: JsonObject) => stream.write(reflect(request)));
-    stream.on("end", () => stream.end());
-  };
+  }
   for (const service of reflectionServices) {
-    server.addService(definitionsOf(service), { ServerReflectionInfo: reflection });
+    server.addService(definitionsOf(service), { ServerReflectionInfo: serveReflection });
   }
 
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());

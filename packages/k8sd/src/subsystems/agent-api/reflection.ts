@@ -1,12 +1,7 @@
 import { type JsonObject, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { ReflectionV1Implementation } from "@grpc/reflection/build/src/implementations/reflection-v1.js";
-import { descriptors, serviceNamed } from "./descriptors.ts";
-
-/** Both have the same messages. Clients ask for the newer package first, and older clients only know the other. */
-export const reflectionServices = ["v1", "v1alpha"].map((version) =>
-  serviceNamed(`grpc.reflection.${version}.ServerReflection`),
-);
+import { descriptors } from "./descriptors.ts";
 
 const fileDescriptorProtos = [...descriptors.files].map(({ proto }) =>
   Buffer.from(toBinary(FileDescriptorProtoSchema, proto)),

@@ -7,9 +7,8 @@ import { Client, credentials as grpcCredentials, Metadata } from "@grpc/grpc-js"
 import { execa } from "execa";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { version } from "../../../../src/core/version.ts";
-import { agentMethod, definitionOf } from "../../../../src/subsystems/agent-api/descriptors.ts";
+import { agentMethod, definitionOf, reflectionServices } from "../../../../src/subsystems/agent-api/descriptors.ts";
 import type { AgentMethodName } from "../../../../src/subsystems/agent-api/methods.ts";
-import { reflectionServices } from "../../../../src/subsystems/agent-api/reflection.ts";
 import { type Answer, call } from "../../core/http/fixtures.ts";
 import { bootstrap, createNode, freePort, type TestNode } from "../membership/join/nodes.ts";
 
