@@ -251,9 +251,15 @@ importers:
 
   test:
     dependencies:
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
       '@k8sd/api-types':
         specifier: workspace:*
         version: link:../packages/api-types
+      '@k8sd/datastore':
+        specifier: workspace:*
+        version: link:../packages/datastore
       '@k8sd/k8sd':
         specifier: workspace:*
         version: link:../packages/k8sd

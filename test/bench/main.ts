@@ -4,6 +4,7 @@ import { benchApi } from "./api.ts";
 import { benchBootstrap } from "./bootstrap.ts";
 import { benchDatastore } from "./datastore.ts";
 import { benchFeatures } from "./features.ts";
+import { benchHttp2 } from "./http2.ts";
 import { benchMesh } from "./mesh.ts";
 import { benchPki } from "./pki.ts";
 import { type Figure, table } from "./result.ts";
@@ -16,6 +17,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   bootstrap: benchBootstrap,
   datastore: benchDatastore,
   features: benchFeatures,
+  http2: benchHttp2,
   mesh: benchMesh,
   pki: benchPki,
   soak: benchSoak,

@@ -42,10 +42,7 @@ const socketOptions = { keepAlive: true, keepAliveInitialDelay: 30_000, noDelay:
 const tlsHandshakeMs = 10_000;
 const ignoredCall: Receiver = { data() {}, ended() {}, drained() {}, closed() {} };
 
-/**
- * Serves gRPC over our own implementation of HTTP/2. With Node's, a call costs more time than the store needs for it, and ten
- * times the memory.
- */
+/** Serves gRPC over our own implementation of HTTP/2, because Node's takes several times the CPU time for a call (ADR 1). */
 export function createGrpcServer(options: GrpcServerOptions, log: Logger): GrpcServer {
   const { methods, keyLimits, maxMessageBytes } = options;
   const web = createWebServer(options.pages ?? new Map());
