@@ -30,9 +30,9 @@ PATIENCE = 60
 
 
 class K8sdCharm(ops.CharmBase):
-    _stored = ops.StoredState()
+    _stored = ops.StoredState()  # type: ignore[no-untyped-call]  # ops does not annotate this constructor
 
-    def __init__(self, framework: ops.Framework):
+    def __init__(self, framework: ops.Framework) -> None:
         super().__init__(framework)
         self._stored.set_default(role=None, package="", failed=False, metrics_token="")
         if self._stored.role is None and self.config["role"] in ROLES:
@@ -53,7 +53,7 @@ class K8sdCharm(ops.CharmBase):
 
     @property
     def _is_worker(self) -> bool:
-        return self._stored.role == "worker"
+        return bool(self._stored.role == "worker")
 
     @property
     def _node(self) -> str:
@@ -71,12 +71,12 @@ class K8sdCharm(ops.CharmBase):
         if (self.config["role"] == "worker") != self._is_worker:
             return f"role cannot change from '{self._stored.role}' after deployment"
         try:
-            containerd.registry_files(self.config["registries"])
+            containerd.registry_files(str(self.config["registries"]))
         except ValueError as error:
             return f"cannot use registries: {error}"
         return ""
 
-    def _reconcile(self, event: ops.EventBase):
+    def _reconcile(self, event: ops.EventBase) -> None:
         # Juju tells a unit that goes that all others have departed.
         if getattr(event, "departing_unit", None) == self.unit or self._problem():
             return
@@ -129,11 +129,11 @@ class K8sdCharm(ops.CharmBase):
         self._stored.failed = False
         return True
 
-    def _upgrade(self, _event: ops.EventBase):
+    def _upgrade(self, _event: ops.EventBase) -> None:
         if not self._problem():
             self._install()
 
-    def _publish(self):
+    def _publish(self) -> None:
         """What "juju status" shows in the columns Version and Ports, and "juju expose" opens."""
         try:
             nodes = k8sd.call("GET", "k8sd/versions")["nodes"]
@@ -145,11 +145,11 @@ class K8sdCharm(ops.CharmBase):
             if node["name"] == self._node:
                 self.unit.set_workload_version(node.get("kubernetes") or node.get("k8sd", ""))
         if not self._is_worker:
-            port = re.search(r"^secure-port: *(\d+)", self.config["bootstrap-config"], re.MULTILINE)
+            port = re.search(r"^secure-port: *(\d+)", str(self.config["bootstrap-config"]), re.MULTILINE)
             self.unit.set_ports(int(port[1]) if port else 6443)
 
     @staticmethod
-    def _await_node():
+    def _await_node() -> None:
         end = time.monotonic() + PATIENCE
         while time.monotonic() < end:
             status = k8sd.status() or {}
@@ -173,11 +173,11 @@ class K8sdCharm(ops.CharmBase):
         return True
 
     def _bootstrap_config(self) -> str:
-        text = self.config["bootstrap-config"]
+        text = str(self.config["bootstrap-config"])
         # k8sd reads the text itself, so that its errors have line numbers.
         return text if self.config["rbac"] else f"{text}\ndisable-rbac: true\n"
 
-    def _admit(self, peers: ops.Relation, event: ops.EventBase):
+    def _admit(self, peers: ops.Relation, event: ops.EventBase) -> None:
         """Gives each new unit a token, and removes the nodes of units that are gone.
 
         `hostnames` has the node of each admitted unit. Every unit can read it, so the next leader continues.
@@ -223,9 +223,10 @@ class K8sdCharm(ops.CharmBase):
         secret = self.app.add_secret({"token": k8sd.call("POST", "k8sd/cluster/tokens", order)["token"]})
         if relation is not None:
             secret.grant(relation)
+        assert secret.id is not None, "Juju gives every new secret an ID"
         return secret.id
 
-    def _configure(self, shared: ops.RelationDataContent):
+    def _configure(self, shared: ops.RelationDataContent) -> None:
         """Applies options that can change while the cluster runs. `shared` has the names for the next leader."""
         wanted = self.config["local-storage"]
         current = k8sd.call("GET", "k8sd/cluster/config")["status"].get("local-storage") or {}
@@ -233,15 +234,15 @@ class K8sdCharm(ops.CharmBase):
             k8sd.call("PUT", "k8sd/cluster/config", {"config": {"local-storage": {"enabled": wanted}}})
         names, before = (
             {name.strip() for name in text.split(",") if name.strip()}
-            for text in (self.config["extra-sans"], shared.get("sans", ""))
+            for text in (str(self.config["extra-sans"]), shared.get("sans", ""))
         )
         if names != before:
             order = {"certificates": ["apiserver"], "expiration-seconds": YEAR}
             changes = {"extra-sans": sorted(names - before), "removed-sans": sorted(before - names)}
             k8sd.call("POST", "k8sd/refresh-certs/run", {**order, **changes})
-            shared["sans"] = self.config["extra-sans"]
+            shared["sans"] = str(self.config["extra-sans"])
 
-    def _observe(self):
+    def _observe(self) -> None:
         relations = self.model.relations[COS]
         if relations and not self._stored.metrics_token:
             user = {"username": f"cos-{self._node}", "groups": ["system:monitoring"]}
@@ -249,7 +250,7 @@ class K8sdCharm(ops.CharmBase):
         for relation in relations:
             relation.data[self.unit]["config"] = cos.unit_data(self._address, self._stored.metrics_token)
 
-    def _leave(self, _event: ops.EventBase):
+    def _leave(self, _event: ops.EventBase) -> None:
         if not k8sd.is_installed() or k8sd.status() is None:
             return
         self.unit.status = ops.MaintenanceStatus("leaving cluster")
@@ -260,7 +261,7 @@ class K8sdCharm(ops.CharmBase):
             log.warning("leaving without the cluster's consent: %s", error)
             k8sd.call("POST", "k8sd/cluster/leave", {"force": True})
 
-    def _remove(self, event: ops.EventBase):
+    def _remove(self, event: ops.EventBase) -> None:
         """The unit goes in any case: an error would only keep it in Juju's list."""
         try:
             self._leave(event)
@@ -269,7 +270,7 @@ class K8sdCharm(ops.CharmBase):
         except (k8sd.K8sdError, OSError, subprocess.CalledProcessError) as error:
             log.warning("k8sd stays on the machine: %s", error)
 
-    def _status(self, event: ops.CollectStatusEvent):
+    def _status(self, event: ops.CollectStatusEvent) -> None:
         if problem := self._problem():
             event.add_status(ops.BlockedStatus(problem))
             return
@@ -293,7 +294,7 @@ class K8sdCharm(ops.CharmBase):
                 event.add_status(ops.WaitingStatus(f"node is not ready: {condition['message']}"))
         event.add_status(ops.ActiveStatus("node is ready"))
 
-    def _kubeconfig(self, event: ops.ActionEvent):
+    def _kubeconfig(self, event: ops.ActionEvent) -> None:
         event.set_results({"kubeconfig": k8sd.call("GET", "k8sd/kubeconfig", {})["kubeconfig"]})
 
 

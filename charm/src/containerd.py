@@ -3,6 +3,7 @@
 import base64
 import json
 import shutil
+from collections.abc import Mapping
 from urllib.parse import urlsplit
 
 import k8sd
@@ -12,7 +13,7 @@ _MARK = "# Written by the charm."
 _KEYS = {"url", "host", "username", "password", "ca", "skip-verify", "override-path"}
 
 
-def proxy_environment(config) -> str:
+def proxy_environment(config: Mapping[str, object]) -> str:
     names = {"http-proxy": "HTTP_PROXY", "https-proxy": "HTTPS_PROXY", "no-proxy": "NO_PROXY"}
     return "".join(f"{name}={config[option]}\n" for option, name in names.items() if config[option])
 
@@ -47,13 +48,13 @@ def registry_files(text: str) -> dict[str, str]:
     return files
 
 
-def apply(config):
+def apply(config: Mapping[str, object]) -> None:
     environment = f"{k8sd.COMMON}/args/containerd-env"
     proxies = proxy_environment(config)
     # A file that the charm did not write stays, as long as no proxy is configured.
     if proxies or _MARK in _text(environment):
         k8sd.write_if_changed(environment, f"{_MARK}\n{proxies}")
-    files = registry_files(config["registries"])
+    files = registry_files(str(config["registries"]))
     for path, content in files.items():
         k8sd.write_if_changed(path, content)
     for file in (k8sd.ROOT / _HOSTS).glob("*/hosts.toml"):

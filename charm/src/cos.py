@@ -4,14 +4,15 @@ import base64
 import json
 import lzma
 import pathlib
+from typing import Any
 
 import yaml
 
 _SOURCES = pathlib.Path(__file__).parent
 
 
-def scrape_jobs(address: str, token: str) -> list[dict]:
-    def job(name: str, port: int) -> dict:
+def scrape_jobs(address: str, token: str) -> list[dict[str, Any]]:
+    def job(name: str, port: int) -> dict[str, Any]:
         return {
             "job_name": name,
             "scheme": "https",

@@ -4,8 +4,9 @@ import dataclasses
 import pathlib
 
 import k8sd
-from charm import K8sdCharm
 from ops import testing
+
+from charm import K8sdCharm
 
 # A relation's ID, and its endpoint on each side.
 PEERS = {"k8s": 1, "workers": 2}
@@ -67,7 +68,7 @@ class Model:
         self.run(self.leader, "update_status")
 
     def _depart(self, unit: str):
-        app, number = unit.split("/")
+        app = unit.split("/")[0]
         self.data.pop((PEERS[app], unit), None)
         self.data.pop((BETWEEN, unit), None)
         self.run(self.leader, "update_status")

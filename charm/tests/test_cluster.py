@@ -94,8 +94,9 @@ def test_a_worker_that_is_removed_leaves_the_cluster(model: Model):
     assert nodes(model) == expected(model)
 
 
-@pytest.mark.skipif(control_planes < 2, reason="there is one control plane")
-def test_the_next_leader_removes_the_node_of_the_last_one(model: Model):
-    model.remove("k8s/0")
-    assert model.leader == "k8s/1"
-    assert nodes(model) == expected(model)
+if control_planes > 1:
+
+    def test_the_next_leader_removes_the_node_of_the_last_one(model: Model):
+        model.remove("k8s/0")
+        assert model.leader == "k8s/1"
+        assert nodes(model) == expected(model)

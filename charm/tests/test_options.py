@@ -5,13 +5,15 @@ import json
 import lzma
 import pathlib
 
-import charm
 import containerd
 import cos
 import k8sd
 import pytest
 import yaml
+from charmcraft.models.project import CharmcraftProject
 from ops import testing
+
+import charm
 
 
 @pytest.fixture(autouse=True)
@@ -143,6 +145,5 @@ def test_rules_and_dashboards_are_complete():
 
 
 def test_charmcraft_accepts_the_project():
-    project = pytest.importorskip("charmcraft.models.project")
     file = pathlib.Path(__file__).parent.parent / "charmcraft.yaml"
-    assert project.CharmcraftProject.unmarshal(yaml.safe_load(file.read_text())).name == "k8sd"
+    assert CharmcraftProject.unmarshal(yaml.safe_load(file.read_text())).name == "k8sd"

@@ -4,10 +4,11 @@ import json
 import pathlib
 import tarfile
 
-import charm
 import k8sd
 import pytest
 from ops import testing
+
+import charm
 
 NAME = "k8s-0"
 ACTIVE = testing.ActiveStatus("node is ready")

@@ -97,6 +97,7 @@ check_programs() {
 
 check_machine() {
   [ "$(id -u)" = 0 ] || problem "the user $(id -un) is not root" "Use 'sudo $0'."
+  # shellcheck disable=SC2154 # the file "release" sets machine
   if [ "$(uname -m)" = "$machine" ]; then
     check_programs
   else
@@ -139,6 +140,7 @@ check_machine() {
       problem "the program $program is missing" "Install it, for example with 'sudo apt-get install iproute2 iptables'."
   done
   # kubelet evicts Pods when less than 1 GiB is free.
+  # shellcheck disable=SC2154 # the file "release" sets revision
   if [ ! -d "$programs/$revision" ] && ! can_link; then
     size=$(($(du -sk "$here" | cut -f1) / 1024 + 1024))
     [ ! -e "$missing" ] || size=$((size + 700))
@@ -279,6 +281,7 @@ stage() {
 }
 
 say_staged() {
+  # shellcheck disable=SC2154 # the file "release" sets version
   echo "k8sd $version waits on this machine. When it is on all nodes, run 'sudo k8s upgrade plan' on a control plane."
 }
 

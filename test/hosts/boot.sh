@@ -19,6 +19,7 @@ if [ "$stage" = cgroups ]; then
   # /proc still belongs to the machine, so this is the PID in the machine's namespace.
   read -r stat </proc/self/stat
   pid=${stat%% *}
+  # shellcheck disable=SC2086 # splits the fields
   set -- ${stat##*) }
   echo "$pid ${20}" >"$state/init.pid.new"
   mv "$state/init.pid.new" "$state/init.pid"

@@ -5,6 +5,7 @@ set -eu
 state=${0%/*}
 
 start_time() { # from a line of /proc/PID/stat, where the program's name may contain spaces
+  # shellcheck disable=SC2086 # splits the fields
   set -- ${1##*) }
   started=${20}
 }

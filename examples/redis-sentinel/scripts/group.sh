@@ -1,4 +1,5 @@
 # Read by the other scripts.
+# shellcheck shell=sh
 
 name=$(hostname)
 # For example redis-0.redis.default.svc.cluster.local
@@ -6,6 +7,7 @@ me=$(grep -o -m 1 "$name\.[^[:space:]]*" /etc/hosts)
 first=${name%-*}-0.${me#*.}
 # Sentinel keeps in this file who it is and whom it knows.
 state=/data/sentinel/sentinel.conf
+# shellcheck disable=SC2034 # used by the other scripts
 password=$(printf %s "$REDISCLI_AUTH" | sed 's/[\\"]/\\&/g')
 
 # Asks the sentinels of the other Pods, until one answers. The one of this Pod may have slept through a change.
