@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { mkdtempDisposable, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,14 +6,13 @@ import { expect, test } from "vitest";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
+import { pythonTools } from "../../tools/python.ts";
 
-/** A Python with the packages of charm/pyproject.toml. */
-const python = process.env.K8SD_PYTHON ?? "python3";
-const isMissing = spawnSync(python, ["-c", "import pytest, scenario"]).status !== 0;
-const reason = hostsUnavailable() ?? (isMissing ? `${python} lacks ops[testing] and pytest` : undefined);
+const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 test.skipIf(reason !== undefined)("the charm makes a cluster of three control planes and three workers", async () => {
+  const python = join(await pythonTools("charm"), "python");
   const staged = await stagedForTests();
   await using network = await createNodeNetwork(staged);
   await using links = await mkdtempDisposable(join(tmpdir(), "charm-"));
@@ -35,4 +33,5 @@ test.skipIf(reason !== undefined)("the charm makes a cluster of three control pl
   });
   expect(exitCode, all).toBe(0);
   expect(all).toMatch(/\d+ passed/);
+  expect(all).not.toMatch(/\d+ skipped/);
 });

@@ -1,15 +1,12 @@
-import { spawnSync } from "node:child_process";
 import { mkdir, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
+import { pythonTools } from "../../../../test/tools/python.ts";
 import { createNode, freePort } from "./subsystems/membership/join/nodes.ts";
 
-/** A Python with the packages of charm/pyproject.toml. */
-const python = process.env.K8SD_PYTHON ?? "python3";
-const isMissing = spawnSync(python, ["-c", "import pytest, scenario"]).status !== 0;
-
-test.skipIf(isMissing)("the charm joins workers by relations alone, and removes them", async () => {
+test("the charm joins workers by relations alone, and removes them", async () => {
+  const python = join(await pythonTools("charm"), "python");
   await using stack = new AsyncDisposableStack();
   const create = async (unit: string): Promise<string> => {
     const { address, paths } = stack.use(await createNode(unit.replace("/", "-")));
@@ -30,4 +27,5 @@ test.skipIf(isMissing)("the charm joins workers by relations alone, and removes 
   });
   expect(exitCode, all).toBe(0);
   expect(all).toMatch(/\d+ passed/);
+  expect(all).not.toMatch(/\d+ skipped/);
 });

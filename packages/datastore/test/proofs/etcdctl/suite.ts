@@ -94,7 +94,8 @@ export function etcdctlTests(title: string, program: () => Promise<string>, engi
       expect(await ctl(["alarm", "disarm"])).toBe("");
     });
 
-    test.runIf(full)("passes check perf for a small cluster", { timeout: 150_000 }, async () => {
+    if (!full) return;
+    test("passes check perf for a small cluster", { timeout: 150_000 }, async () => {
       // The output names the missed goal, also if etcdctl fails.
       const answer = await ctl(["check", "perf", "--load", "s"]).catch((error: { stdout: string }) => error.stdout);
       expect(answer).toContain("PASS: Throughput");

@@ -1,16 +1,16 @@
-import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { bounds, type EndpointName, endpoints } from "@k8sd/api-types";
 import { execa } from "execa";
 import { expect, test } from "vitest";
+import { pythonTools } from "../../../../../test/tools/python.ts";
 import { bootstrap, createNode, type TestNode } from "../subsystems/membership/join/nodes.ts";
 
-const schemathesis = process.env.K8SD_SCHEMATHESIS ?? "schemathesis";
 const examples = process.env.K8SD_EXAMPLES ?? "20";
 
 const checks = [
@@ -20,12 +20,8 @@ const checks = [
 /** They end the cluster or the test's access to it. */
 const others: readonly EndpointName[] = ["leave", "setCapiAuthToken"];
 
-test("all answers are as the OpenAPI document says", { timeout: 3_600_000 }, async ({ skip }) => {
-  if (spawnSync(schemathesis, ["--version"]).status !== 0) {
-    const reason = `cannot run ${schemathesis}: install the Python package schemathesis, or set K8SD_SCHEMATHESIS to its program`;
-    console.warn(reason);
-    skip(reason);
-  }
+test("all answers are as the OpenAPI document says", { timeout: 3_600_000 }, async () => {
+  const bin = await pythonTools("schemathesis");
   await using node = await createNode("n1");
   await bootstrap(node);
   await writeFile(node.paths.nodeToken, "node");
@@ -39,7 +35,12 @@ test("all answers are as the OpenAPI document says", { timeout: 3_600_000 }, asy
     ...others.flatMap((name) => ["--exclude-operation-id", name]),
   ];
   const env = { NO_COLOR: "1", COLUMNS: "160" };
-  const { exitCode, all } = await execa(schemathesis, argv, { cwd: tmpdir(), env, all: true, reject: false });
+  const { exitCode, all } = await execa(join(bin, "python"), [join(bin, "schemathesis"), ...argv], {
+    cwd: tmpdir(),
+    env,
+    all: true,
+    reject: false,
+  });
   expect.soft(exitCode, all).toBe(0);
   expect.soft(gate.bugs).toEqual([]);
   expect((await node.call("GET", "/core/1.0/ready")).status).toBe(200);

@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { mkdtempDisposable, readFile, writeFile } from "node:fs/promises";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +5,8 @@ import type { JsonValue } from "@bufbuild/protobuf";
 import { Client, credentials as grpcCredentials, Metadata } from "@grpc/grpc-js";
 import { execa } from "execa";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { obtainGrpcurl } from "../../../../../../test/tools/grpcurl.ts";
+import { installDeadlineMs } from "../../../../../../test/tools/obtain-tool.ts";
 import { version } from "../../../../src/core/version.ts";
 import { agentMethod, definitionOf, reflectionServices } from "../../../../src/subsystems/agent-api/descriptors.ts";
 import type { AgentMethodName } from "../../../../src/subsystems/agent-api/methods.ts";
@@ -110,11 +111,9 @@ const curl: Program = async (file, [path = "", ...args]) => {
   return (await execa("curl", [...identity, ...args, `https://${address}${path}`])).stdout;
 };
 
-/** A program of others, which few machines have. */
-const hasGrpcurl = spawnSync("grpcurl", ["-version"]).status === 0;
 const grpcurl: Program = async (file, [what = "", ...args]) => {
   const identity = ["-cacert", file, "-cert", file, "-key", file];
-  const { all } = await execa("grpcurl", [...identity, ...args, address, ...what.split(" ")], {
+  const { all } = await execa(await obtainGrpcurl(), [...identity, ...args, address, ...what.split(" ")], {
     all: true,
     reject: false,
   });
@@ -242,7 +241,7 @@ spec:
     ]);
   });
 
-  test.skipIf(!hasGrpcurl)("answers grpcurl as recorded", async () => {
+  test("answers grpcurl as recorded", { timeout: installDeadlineMs }, async () => {
     const service = "agent.v1alpha1.AgentAPI";
     await expectSession("grpcurl", grpcurl, [
       ["list"],

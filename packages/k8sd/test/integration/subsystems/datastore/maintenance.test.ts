@@ -48,11 +48,15 @@ async function realEtcd(program: string): Promise<string> {
 
 const etcd = findProgram("etcd");
 const servers = [
-  { name: "the embedded engine", start: embedded },
-  ...(etcd === undefined ? [] : [{ name: "etcd", start: () => realEtcd(etcd) }]),
+  { name: "the embedded engine", start: embedded, isMissing: false },
+  { name: "etcd", start: () => realEtcd(etcd ?? "etcd"), isMissing: etcd === undefined },
 ];
 
-describe.each(servers)("maintenance of $name", ({ start }) => {
+describe.each(servers)("maintenance of $name", ({ start, isMissing }) => {
+  if (isMissing) {
+    test("needs etcd", ({ skip }) => skip("no etcd in K8SD_TEST_ETCD or PATH"));
+    return;
+  }
   let endpoint: string;
   let store: Datastore;
   let calls: MemberCalls;
