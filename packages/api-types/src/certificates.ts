@@ -153,3 +153,18 @@ export type KubeconfigRequest = z.infer<typeof kubeconfigRequest>;
 
 export const kubeconfigResponse = z.object({ kubeconfig: z.string() });
 export type KubeconfigResponse = z.infer<typeof kubeconfigResponse>;
+
+/** The CertificateSigningRequests in Kubernetes. */
+export const listSigningRequestsResponse = z.object({
+  requests: z.array(
+    z.object({
+      name: z.string(),
+      signer: z.string(),
+      username: z.string(),
+      state: z.enum(["pending", "approved", "signed", "refused"]),
+      /** Why it was refused. */
+      reason: z.string().optional(),
+    }),
+  ),
+});
+export type SigningRequest = z.infer<typeof listSigningRequestsResponse>["requests"][number];

@@ -4,6 +4,7 @@ import * as agentApi from "./agent-api.ts";
 import * as audit from "./audit.ts";
 import * as tokens from "./auth-tokens.ts";
 import { empty } from "./bounds.ts";
+import * as ceph from "./ceph.ts";
 import * as certificates from "./certificates.ts";
 import * as cluster from "./cluster.ts";
 import { type EndpointRules, endpoint } from "./endpoint.ts";
@@ -16,6 +17,7 @@ import * as members from "./members.ts";
 import { meshLinks, meshStatus } from "./mesh.ts";
 import * as migration from "./migration.ts";
 import * as operation from "./operation.ts";
+import * as purge from "./purge.ts";
 import * as recovery from "./recovery.ts";
 import type { EndpointName } from "./routes.ts";
 import * as snapshots from "./snapshots.ts";
@@ -134,6 +136,10 @@ export const ownEndpoints = {
     access: "trusted",
     request: certificates.certificateRequest,
     response: certificates.certificateRequestResponse,
+  }),
+  listSigningRequests: endpoint({
+    access: "trusted-control-plane",
+    response: certificates.listSigningRequestsResponse,
   }),
   authorityRotation: endpoint({
     access: "trusted-control-plane",
@@ -306,6 +312,17 @@ export const ownEndpoints = {
     access: "anyone",
     request: images.imagesReport,
     response: images.imagesReportResponse,
+  }),
+
+  /** Lists the objects that a purge would delete. */
+  planPurge: endpoint({ access: "trusted-control-plane", request: purge.purgePlanRequest, response: purge.purgePlan }),
+  /** Deletes the users' objects that keep the CRDs of disabled features in the cluster. */
+  purgeFeatures: endpoint({ access: "trusted-control-plane", request: purge.purgeRequest, response: empty }),
+  /** Creates StorageClasses for an existing Ceph cluster. */
+  connectCeph: endpoint({
+    access: "trusted-control-plane",
+    request: ceph.connectCephRequest,
+    response: ceph.connectCephResponse,
   }),
 
   /** Security-relevant actions through this node. */

@@ -72,6 +72,7 @@ export const routes = {
   renewMember: { method: "POST", path: "/1.0/k8sd/members/certificates" },
   memberAuthorities: { method: "POST", path: "/1.0/k8sd/members/authorities" },
   certificateRequest: { method: "POST", path: "/1.0/k8sd/certificates/request" },
+  listSigningRequests: { method: "GET", path: "/1.0/k8sd/certificates/requests" },
   authorityRotation: { method: "GET", path: "/1.0/k8sd/certificates/rotation" },
   rotateAuthorities: { method: "POST", path: "/1.0/k8sd/certificates/rotation" },
   membersMoved: { method: "POST", path: "/1.0/k8sd/members/addresses" },
@@ -110,6 +111,10 @@ export const routes = {
   removeImages: { method: "DELETE", path: "/1.0/k8sd/images/{id}" },
   imageArchive: { method: "GET", path: "/1.0/k8sd/images/{id}" },
   reportImages: { method: "POST", path: "/1.0/k8sd/members/images" },
+
+  planPurge: { method: "GET", path: "/1.0/k8sd/features/purge" },
+  purgeFeatures: { method: "POST", path: "/1.0/k8sd/features/purge" },
+  connectCeph: { method: "POST", path: "/1.0/k8sd/ceph" },
 
   audit: { method: "GET", path: "/1.0/k8sd/audit" },
 

@@ -1,6 +1,5 @@
 import type { AuthorityRotation, RotateAuthoritiesRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
-import type { SigningRequest } from "../format/signing-requests.ts";
 import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
@@ -54,14 +53,11 @@ function requestsCommand(deps: CliDeps): Command {
   );
   timeoutFlag(command, "1m30s");
   return command.action(async (options: CommonOptions) => {
-    const { signal } = await openSession(command, deps, options);
-    const [{ openKube }, { signingRequestsText }] = await Promise.all([
-      import("../client/kube.ts"),
-      import("../format/signing-requests.ts"),
-    ]);
-    const requests = await (await openKube(deps.root, signal))
-      .list<SigningRequest>("/apis/certificates.k8s.io/v1/certificatesigningrequests")
+    const { client, signal } = await openSession(command, deps, options);
+    const { requests } = await client
+      .call("listSigningRequests", { signal })
       .catch(failing("Failed to list the certificate requests."));
+    const { signingRequestsText } = await import("../format/signing-requests.ts");
     deps.print(`${signingRequestsText(requests)}\n`);
   });
 }

@@ -1,7 +1,6 @@
 import type { Command } from "commander";
-import type { Ceph, CephPlaces } from "../ceph/ceph.ts";
-import { requireRoot } from "../session/daemon-session.ts";
-import { CliError, messageOf } from "../terminal/cli-error.ts";
+import { openSession, requireRoot } from "../session/daemon-session.ts";
+import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { subcommand, timeoutFlag } from "../terminal/usage.ts";
 
@@ -19,7 +18,6 @@ interface Options {
 /** Of MicroCeph, and of Ceph's own packages. */
 const directories = ["var/snap/microceph/current/conf", "etc/ceph"];
 const keyrings = ["ceph.client.admin.keyring", "ceph.keyring", "keyring"];
-const drivers = ["rbd.csi.ceph.com", "cephfs.csi.ceph.com"];
 
 export function connectExternalCephCommand(deps: CliDeps): Command {
   const command = subcommand("connect-external-ceph", "Create StorageClasses for an existing Ceph cluster", deps)
@@ -32,62 +30,31 @@ export function connectExternalCephCommand(deps: CliDeps): Command {
     .option("--namespace <name>", "namespace of Ceph's CSI drivers", "ceph-csi")
     .option("--no-check", "do not contact Ceph, for machines that cannot reach it");
   timeoutFlag(command, "1m30s");
-  return command.action(async ({ timeout, ...options }: Options) => {
+  return command.action(async (options: Options) => {
     requireRoot(deps);
-    const [{ cephObjects, readCeph }, { openKube }, { deadline }] = await Promise.all([
-      import("../ceph/ceph.ts"),
-      import("../client/kube.ts"),
-      import("../client/client.ts"),
-    ]);
+    const { readCeph } = await import("../input/ceph-files.ts");
     const { conf, keyring } = await findFiles(options, deps);
-    const named = readCeph(conf, keyring);
-    const signal = deadline(timeout);
-    const kube = await openKube(deps.root, signal);
-    try {
-      const { ceph, places } = await checkCeph(named, options, deps, signal);
-      const objects = cephObjects(ceph, { ...places, namespace: options.namespace });
-      for (const object of objects) await kube.apply(object);
-      const classes = objects.filter(({ kind }) => kind === "StorageClass").map(({ metadata }) => metadata.name);
-      const what = `StorageClass${classes.length === 1 ? "" : "es"} ${classes.join(" and ")}`;
-      deps.print(`Created the ${what} for ${ceph.fsid} (client.${ceph.user}).\n`);
-      for (const driver of drivers) {
-        if (await kube.exists(`/apis/storage.k8s.io/v1/csidrivers/${driver}`)) continue;
-        deps.printError(
-          `The driver ${driver} is not installed, so its claims stay pending. Install ceph-csi in namespace ${options.namespace}.\n`,
-        );
-      }
-    } catch (error) {
-      throw new CliError(`Error: Cannot connect the cluster to Ceph: ${messageOf(error)}\n`, { cause: error });
+    const ceph = readCeph(conf, keyring);
+    const { namespace, check } = options;
+    const { follow } = await openSession(command, deps, options, { operation: true });
+    const result = await follow("connectCeph", {
+      ...ceph,
+      namespace,
+      check,
+      "rbd-pool": options.rbdPool,
+      "rbd-pool-auto-create": options.rbdPoolAutoCreate,
+      "fs-name": options.fsName,
+    }).catch(failing("Cannot connect the cluster to Ceph."));
+    for (const warning of result.warnings) deps.printError(`${warning}\n`);
+    const classes = result["storage-classes"];
+    const what = `StorageClass${classes.length === 1 ? "" : "es"} ${classes.join(" and ")}`;
+    deps.print(`Created the ${what} for ${ceph.fsid} (client.${ceph.user}).\n`);
+    for (const driver of result["missing-drivers"]) {
+      deps.printError(
+        `The driver ${driver} is not installed, so its claims stay pending. Install ceph-csi in namespace ${namespace}.\n`,
+      );
     }
   });
-}
-
-/** Asks the Ceph cluster itself, as far as this machine can. */
-async function checkCeph(
-  ceph: Ceph,
-  { check, rbdPool, rbdPoolAutoCreate, fsName }: Omit<Options, "timeout">,
-  deps: CliDeps,
-  signal: AbortSignal,
-): Promise<{ readonly ceph: Ceph; readonly places: CephPlaces }> {
-  const [{ createCephCommand, defaultFileSystem, defaultPool, findMonitors, findPlaces }, { findProgram }] =
-    await Promise.all([import("../ceph/check-ceph.ts"), import("../terminal/exec-program.ts")]);
-  const unchecked = { rbdPool: rbdPool ?? defaultPool, fsName: fsName ?? defaultFileSystem };
-  if (!check) return { ceph, places: unchecked };
-  const reached = { ...ceph, monitors: await findMonitors(ceph.monitors, signal) };
-  const program = findProgram(deps, "ceph") ?? findProgram(deps, "microceph.ceph");
-  if (program === undefined) {
-    deps.printError(
-      "Only the monitors were checked. For the key, the pool and the file system, install ceph-common.\n",
-    );
-    return { ceph: reached, places: unchecked };
-  }
-  const places = await findPlaces(
-    ceph,
-    { rbdPool, rbdPoolAutoCreate, fsName },
-    createCephCommand(program, reached, deps.env, signal),
-  );
-  for (const reason of places.missing) deps.printError(`One StorageClass is missing: ${reason}.\n`);
-  return { ceph: reached, places };
 }
 
 /** Names every place where it has looked. */

@@ -60,11 +60,11 @@ function featureCommand(deps: CliDeps, name: "enable" | "disable", { description
     requireRoot(deps);
     const choices = args.map((text) => choiceOf(name, text));
     const chosen = choices.map(({ feature }) => feature);
-    // Before the session, whose time must not pass while a person reads the question.
+    // In a session of its own, because the timeout must not run while a person reads the question.
     const deleteObjects = purge
       ? await (await import("../session/purge.ts")).planPurge(
-          chosen,
-          { asks: !yes && !dryRun, timeout: options.timeout },
+          await openSession(command, deps, options),
+          { features: chosen, asks: !yes && !dryRun },
           deps,
         )
       : undefined;
@@ -77,7 +77,7 @@ function featureCommand(deps: CliDeps, name: "enable" | "disable", { description
       failure: failure(names),
       done: doneOutput(chosen, `${name}d`),
     });
-    if (!dryRun) await deleteObjects?.(session.signal);
+    if (!dryRun) await deleteObjects?.(session);
   });
 }
 

@@ -8,6 +8,7 @@ import { createAgentApi } from "../subsystems/agent-api/agent-api.ts";
 import type { AuthApi } from "../subsystems/auth/api.ts";
 import { createAuth } from "../subsystems/auth/auth.ts";
 import { createBackup } from "../subsystems/backup/backup.ts";
+import { createCeph } from "../subsystems/ceph/ceph.ts";
 import { createCertificates } from "../subsystems/certificates/certificates.ts";
 import { createConfiguration } from "../subsystems/configuration/configuration.ts";
 import { createDatastore } from "../subsystems/datastore/datastore.ts";
@@ -48,6 +49,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   const network = add("network", createNetwork).api;
   add("images", createImages);
   add("features", createFeatures);
+  add("ceph", createCeph);
   add("repair", createRepair);
   const auth = add("auth", createAuth).api;
   const configuration = add("configuration", createConfiguration).api;

@@ -8,7 +8,7 @@ const core = "host pki kube node-db operations mesh datastore components config 
   " ",
 );
 const subsystems = [
-  ..."network images features cleanup repair auth configuration certificates datastore".split(" "),
+  ..."network images features ceph cleanup repair auth configuration certificates datastore".split(" "),
   ..."membership recovery address backup status upgrade agent-api".split(" "),
 ];
 
@@ -19,7 +19,6 @@ const sharedWithCli = [
   "components/image-digests.ts",
   "components/pause-image.ts",
   "config/user-files.ts",
-  "kube/kubeconfig.ts",
   "ledger/join-token.ts",
 ].map((file) => `${daemon}/core/${file}`);
 

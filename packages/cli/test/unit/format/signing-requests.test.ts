@@ -2,17 +2,12 @@ import { expect, test } from "vitest";
 import { signingRequestsText } from "../../../src/format/signing-requests.ts";
 
 test("certificate requests are listed with their state, and a reason stays plain text", () => {
-  const request = (name: string, status: object) => ({
-    metadata: { name },
-    spec: { signerName: "s", username: "u" },
-    status,
-  });
-  const approved = { type: "Approved" };
+  const by = { signer: "s", username: "u" };
   const text = signingRequestsText([
-    request("a", {}),
-    request("b", { conditions: [approved] }),
-    request("c", { conditions: [approved], certificate: "Q0VSVA==" }),
-    request("d", { conditions: [approved, { type: "Failed", message: "not\n\u001bits name" }] }),
+    { ...by, name: "a", state: "pending" },
+    { ...by, name: "b", state: "approved" },
+    { ...by, name: "c", state: "signed" },
+    { ...by, name: "d", state: "refused", reason: "not\n\u001bits name" },
   ]);
   expect(text.split("\n").map((line) => line.split(/ {3,}/))).toEqual([
     ["NAME", "SIGNER", "REQUESTED BY", "STATE"],

@@ -59,11 +59,16 @@ export interface KubeClient extends Disposable {
    * Creates or changes an object so that it has all fields of the manifest, also those that others have changed (server-side
    * apply). Fields of an earlier manifest that are not in this one are removed.
    */
-  apply(manifest: Manifest, options: CallOptions): Promise<KubeObject>;
+  apply(manifest: Manifest, options: ApplyOptions): Promise<KubeObject>;
   /** @returns false when there was nothing to delete */
   delete(resource: Resource<KubeObject>, ref: NamedRef, options: DeleteOptions): Promise<boolean>;
   /** Reads any other path as text: `/readyz`, `/version`, a Pod's log. */
   raw(path: `/${string}`, options: CallOptions): Promise<string>;
+}
+
+interface ApplyOptions extends CallOptions {
+  /** Default: k8sd's own. */
+  readonly fieldManager?: string;
 }
 
 export interface DeleteOptions extends CallOptions {
@@ -160,7 +165,7 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
         {
           what: `apply ${title(resource, ref)}`,
           method: "PATCH",
-          path: `${resourcePath(resource, ref)}${query({ fieldManager, force: "true" })}`,
+          path: `${resourcePath(resource, ref)}${query({ fieldManager: options.fieldManager ?? fieldManager, force: "true" })}`,
           body: manifest,
           contentType: "application/apply-patch+yaml",
         },

@@ -31,6 +31,8 @@ export type OperationKind =
   | "fetch-snapshot"
   | "restore"
   | "import-images"
+  | "purge"
+  | "connect-ceph"
   | "upgrade";
 
 /**

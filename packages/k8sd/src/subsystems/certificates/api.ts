@@ -1,6 +1,8 @@
 import type { CertificatesStatusResponse } from "@k8sd/api-types";
 import type { Core } from "../../core/core.ts";
+import { requireKubernetes } from "../../core/node/require-kubernetes.ts";
 import { approveRequests } from "./approve.ts";
+import { listSigningRequests } from "./list-signing-requests.ts";
 import type { RefreshDeps } from "./refresh.ts";
 import { createRefresh } from "./refresh.ts";
 import { createAuthorities } from "./rotate-ca/authorities.ts";
@@ -25,6 +27,8 @@ export function createCertificatesApi(core: Core, writer: RefreshDeps & Pick<Wor
         const kube = await core.kube();
         if (kube !== undefined) await approveRequests(seed, kube, signal);
       },
+      signingRequests: async (signal: AbortSignal) =>
+        listSigningRequests(await requireKubernetes(core, "list certificate requests"), signal),
       status: (): Promise<CertificatesStatusResponse> => certificatesStatus(core),
     },
     authorities: createAuthorities({

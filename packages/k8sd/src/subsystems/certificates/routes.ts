@@ -22,6 +22,7 @@ export function certificateRoutes({ certificates, authorities, sealKey }: Certif
     answers("renewMember", ({ caller }, request) => certificates.signForWorker(request, caller)),
     answers("certificateRequest", (_context, request) => certificates.request(request)),
     answers("memberAuthorities", ({ caller, signal }, request) => authorities.forWorker(request, caller, signal)),
+    answers("listSigningRequests", async ({ signal }) => ({ requests: await certificates.signingRequests(signal) })),
     answers("authorityRotation", ({ signal }) => authorities.state(signal)),
     answers("rotateAuthorities", (options, request) => authorities.rotate(request, options)),
 

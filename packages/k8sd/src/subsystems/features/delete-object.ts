@@ -89,7 +89,7 @@ async function hasAny(
 }
 
 /** The type that a definition defines, in the version that is stored. */
-function resourcesOf({ spec }: CustomResourceDefinition): readonly Resource<KubeObject>[] {
+export function resourcesOf({ spec }: CustomResourceDefinition): readonly Resource<KubeObject>[] {
   const version = spec?.versions.find(({ storage }) => storage)?.name;
   if (spec === undefined || version === undefined) return [];
   return [

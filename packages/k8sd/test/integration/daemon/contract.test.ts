@@ -48,6 +48,15 @@ const valid: { readonly [N in EndpointName]?: RequestInputOf<N> } = {
   restoreSnapshot: { path: "/nonexistent", key: "none" },
   importImages: { path: "/nonexistent" },
   reportImages: { archives: {} },
+  planPurge: { features: ["gateway"] },
+  purgeFeatures: { features: ["gateway"], uids: [] },
+  connectCeph: {
+    fsid: "9b685eff-ea73-4f42-8d89-5f7c98e19879",
+    monitors: ["127.0.0.1:6789"],
+    user: "k8s",
+    key: "A".repeat(40),
+    check: false,
+  },
 };
 
 /** Requests that this node refuses, because it has no other members, no Kubernetes and no snap. */
@@ -91,6 +100,10 @@ const refusals: { readonly [N in EndpointName]?: number } = {
   removeImages: 404,
   imageArchive: 404,
   reportImages: 403,
+  listSigningRequests: 409,
+  planPurge: 409,
+  purgeFeatures: 409,
+  connectCeph: 409,
 };
 
 const rows = Object.entries(endpoints) as [EndpointName, EndpointSpec][];

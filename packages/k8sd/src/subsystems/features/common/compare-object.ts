@@ -10,7 +10,7 @@ import type { ObjectId } from "./records.ts";
 const appliedAnnotation = "k8sd.io/applied";
 
 /** Names the feature on each of its objects. */
-const featureLabel = "k8sd.io/feature";
+export const featureLabel = "k8sd.io/feature";
 
 export function idOf({ apiVersion, kind, metadata: { name, namespace } }: Manifest): ObjectId {
   return { apiVersion, kind, name, ...(namespace === undefined ? {} : { namespace }) };

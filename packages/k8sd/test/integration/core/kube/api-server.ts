@@ -37,6 +37,8 @@ export interface TestApiServer extends AsyncDisposable {
   /** Writes like another client. */
   put(path: string, object: KubeObject): void;
   remove(path: string): void;
+  /** Answers all changes of this path with status 422. */
+  refuse(path: string | undefined): void;
   /** The paths of all objects. */
   paths(): readonly string[];
   /** Answers the next requests with this handler. */
@@ -62,9 +64,14 @@ export async function startApiServer(): Promise<TestApiServer> {
   const objects = new Map<string, KubeObject>();
   const users: string[] = [];
   let revision = 1;
+  let refused: string | undefined;
   let interposed: ((answer: ServerResponse) => void) | undefined;
 
   const collectionOf = (path: string): string => path.slice(0, path.lastIndexOf("/"));
+
+  /** A collection without a namespace covers all namespaces. */
+  const isIn = (list: string, path: string): boolean =>
+    [collectionOf(path), collectionOf(path).replace(/\/namespaces\/[^/]+(?=\/)/, "")].includes(list);
 
   function put(path: string, object: KubeObject): KubeObject {
     revision++;
@@ -99,9 +106,10 @@ export async function startApiServer(): Promise<TestApiServer> {
     if (interposed !== undefined) return interposed(answer);
     const path = url.pathname.replace(/\/(status|approval)$/, "");
     const found = objects.get(path);
+    if (incoming.method !== "GET" && path === refused) return status(answer, 422, "Invalid");
     if (url.pathname === "/readyz") return void answer.end("ok");
     if (incoming.method === "GET" && collection.test(url.pathname)) {
-      const all = [...objects].filter(([path]) => collectionOf(path) === url.pathname).map(([, object]) => object);
+      const all = [...objects].filter(([path]) => isIn(url.pathname, path)).map(([, object]) => object);
       const from = Number(url.searchParams.get("continue") ?? 0);
       const to = from + Number(url.searchParams.get("limit") ?? all.length);
       const rest = to < all.length ? { continue: String(to) } : {};
@@ -150,6 +158,9 @@ export async function startApiServer(): Promise<TestApiServer> {
     }),
     users,
     put,
+    refuse: (path) => {
+      refused = path;
+    },
     paths: () => [...objects.keys()],
     remove: (path) => void objects.delete(path),
     interpose: (handler) => {

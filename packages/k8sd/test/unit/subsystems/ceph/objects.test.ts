@@ -1,38 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { cephObjects, readCeph } from "../../../src/ceph/ceph.ts";
+import { cephObjects } from "../../../../src/subsystems/ceph/objects.ts";
 
 const fsid = "9b685eff-ea73-4f42-8d89-5f7c98e19879";
-const key = "AQBbNaZl9ikmGxAAFqCXe0nsXMUotJTexample0==";
-const conf = (monitors: string) => ({
-  path: "ceph.conf",
-  text: `# made by hand\n[global]\nfsid = ${fsid}\n${monitors}`,
-});
-const keyring = (text = `[client.admin]\n\tkey = ${key}\n\tcaps mds = "allow *"`) => ({ path: "keyring", text });
-
-describe("Ceph's files", () => {
-  test.each([
-    ["mon_host = 10.0.0.1,10.0.0.2:6790", ["10.0.0.1:6789", "10.0.0.2:6790"]],
-    ["mon host = 10.0.0.1 10.0.0.2 ; two", ["10.0.0.1:6789", "10.0.0.2:6789"]],
-    ["mon_host = [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] [v2:10.0.0.2:3300/0]", ["10.0.0.1:6789", "10.0.0.2:3300"]],
-    ["mon_host = [v2:[fd00::1]:3300,v1:[fd00::1]:6789]", ["[fd00::1]:6789"]],
-    ["mon-host = fd00::1\r\n", ["[fd00::1]:6789"]],
-  ])("%j names the monitors", (line, monitors) => {
-    expect(readCeph(conf(line), keyring())).toEqual({ fsid, monitors, user: "admin", key });
-  });
-
-  test("may belong to a user with fewer rights", () => {
-    expect(readCeph(conf("mon_host = a"), keyring(`[client.k8s]\nkey = ${key}`)).user).toBe("k8s");
-  });
-
-  test.each([
-    [{ path: "ceph.conf", text: "" }, keyring(), "ceph.conf: [global] has no fsid"],
-    [conf(""), keyring(), "ceph.conf: [global] has no mon_host"],
-    [conf("mon_host = a"), keyring(""), "keyring: it has no section [client.NAME]"],
-    [conf("mon_host = a"), keyring("[client.a]\nkey = short"), "keyring: [client.a] has no valid key"],
-  ])("are refused with what is missing", (first, second, reason) => {
-    expect(() => readCeph(first, second)).toThrow(reason);
-  });
-});
+const cephAt = (monitor: string) => ({ fsid, monitors: [monitor], user: "admin", key: "key" });
 
 /** The parameters in the tables of ceph-csi's pages "CSI RBD Plugin" and "CSI CephFS plugin", and which of them are required. */
 const secretParameters = ["provisioner", "node-stage"].flatMap((use) => [
@@ -57,14 +27,14 @@ const documented = {
 
 describe("the objects for Ceph's drivers", () => {
   const places = { namespace: "ceph-csi", rbdPool: "k8s-rbd", fsName: "cephfs" };
-  const objectsFor = (monitors: string) => cephObjects(readCeph(conf(`mon_host = ${monitors}`), keyring()), places);
+  const objectsFor = (monitor: string) => cephObjects(cephAt(monitor), places);
   type Texts = Readonly<Record<string, string>>;
   const find = (objects: ReturnType<typeof cephObjects>, name: string) => {
     const object = objects.find(({ metadata }) => metadata.name === name) ?? {};
     return object as { kind?: string; provisioner: string; parameters: Texts; data: Texts };
   };
 
-  test.each(["10.0.0.1", "10.0.0.1:3300"])(
+  test.each(["10.0.0.1:6789", "10.0.0.1:3300"])(
     "have the parameters that the drivers document, with monitor %s",
     (monitor) => {
       const objects = objectsFor(monitor);
@@ -82,7 +52,7 @@ describe("the objects for Ceph's drivers", () => {
         expect(parameters.clusterID).toMatch(/^.{1,36}$/);
       }
       expect(JSON.parse(String(find(objects, "ceph-csi-config").data["config.json"]))).toEqual([
-        { clusterID: fsid, monitors: [monitor.includes(":") ? monitor : `${monitor}:6789`] },
+        { clusterID: fsid, monitors: [monitor] },
       ]);
     },
   );
@@ -94,7 +64,7 @@ describe("the objects for Ceph's drivers", () => {
   });
 
   test("have no class for a place that does not exist", () => {
-    const ceph = readCeph(conf("mon_host = 10.0.0.1"), keyring());
+    const ceph = cephAt("10.0.0.1:6789");
     const objects = cephObjects(ceph, { ...places, fsName: undefined });
     expect([find(objects, "ceph-rbd").kind, find(objects, "cephfs").kind]).toEqual(["StorageClass", undefined]);
   });

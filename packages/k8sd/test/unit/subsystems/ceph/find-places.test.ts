@@ -1,10 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { findPlaces } from "../../../src/ceph/check-ceph.ts";
+import { findPlaces } from "../../../../src/subsystems/ceph/find-places.ts";
 
 const fsid = "9b685eff-ea73-4f42-8d89-5f7c98e19879";
 const nothing = { rbdPool: undefined, fsName: undefined };
 const pool = (name: string, application = "rbd", type = 1) => ({
-  ...{ pool_name: name, type, application_metadata: application === "" ? {} : { [application]: {} } },
+  pool_name: name,
+  type,
+  application_metadata: application === "" ? {} : { [application]: {} },
 });
 
 /** A Ceph cluster; commands that the user may not run are refused. */
@@ -32,6 +34,12 @@ describe("volumes on Ceph", () => {
     expect(await findPlaces({ fsid }, nothing, run)).toMatchObject({ rbdPool: "k8s-rbd", fsName: "shared" });
     expect(commands).toContain("osd pool create k8s-rbd");
     expect(commands).toContain("osd pool application enable k8s-rbd rbd");
+  });
+
+  test("finish a pool whose creation was interrupted, if the user may", async () => {
+    const { run, commands } = ceph({ pools: [pool("k8s-rbd", "")], refused: /enable/ });
+    expect(await findPlaces({ fsid }, nothing, run)).toMatchObject({ rbdPool: "k8s-rbd" });
+    expect(commands).toEqual(["osd dump", "osd pool application enable k8s-rbd rbd", "fs ls"]);
   });
 
   test("need one of both places", async () => {

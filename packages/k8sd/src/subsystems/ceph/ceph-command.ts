@@ -1,0 +1,45 @@
+import { join } from "node:path";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
+import { exists } from "@k8sd/lib/read-file.ts";
+import type { Host } from "../../core/host/host.ts";
+import { searchPath } from "../../core/host/search-path.ts";
+import type { Ceph } from "./objects.ts";
+
+/** Runs the `ceph` command and returns the JSON that it prints. */
+export type CephCommand = (...argv: readonly string[]) => Promise<unknown>;
+
+/** Longer than `--connect-timeout`, so that Ceph reports why it cannot connect. */
+const commandTimeoutMs = 120_000;
+
+/** Returns the path of Ceph's or MicroCeph's command; undefined on a machine that has neither. */
+export async function findCephBinary(snap: string): Promise<string | undefined> {
+  const directories = [...searchPath(snap, process.env.PATH).split(":"), "/usr/local/bin", "/snap/bin"];
+  for (const name of ["ceph", "microceph.ceph"]) {
+    for (const directory of directories.filter((each) => each.startsWith("/"))) {
+      if (await exists(join(directory, name))) return join(directory, name);
+    }
+  }
+  return undefined;
+}
+
+/** Connects as the drivers do, which know only the monitors, the user and the key. */
+export function createCephCommand(
+  host: Pick<Host, "run">,
+  binary: string,
+  { monitors, user, key }: Ceph,
+  signal: AbortSignal,
+): CephCommand {
+  // Every user of the machine can read the arguments of a process, but not its environment.
+  const env = { CEPH_ARGS: `--conf=/dev/null --mon-host=${monitors.join(",")} --name=client.${user} --key=${key}` };
+  return async (...argv) => {
+    const command = [binary, "--connect-timeout=30", ...argv, "--format=json"];
+    const { stdout } = await host.run(command, { env, signal, timeoutMs: commandTimeoutMs }).catch((error: unknown) => {
+      signal.throwIfAborted();
+      // Ceph quotes a key that it cannot decode, and this text goes to the journal and the audit log.
+      const reason = errorText(error).replaceAll(key, "(key)");
+      if (/errno (1|13)\]/.test(reason)) throw new AppError("invalid", `the monitors refuse the key of client.${user}`);
+      throw new AppError("unavailable", reason);
+    });
+    return stdout.trim() === "" ? undefined : JSON.parse(stdout);
+  };
+}
