@@ -11,7 +11,7 @@ type Literal<T> = T extends readonly (infer Item)[] ? readonly Item[] : T;
 
 interface Declaration<Type extends keyof ConfigValues> {
   readonly type: Type;
-  /** Applies while the key is unset, also in clusters that are older than the key. */
+  /** Applies while the key is unset, also in clusters that are older than the key. In a bootstrap file, "" and 0 are unset. */
   readonly default?: Literal<ConfigValues[Type]>;
   /** Replaces `default` at a bootstrap, for a behaviour that an upgrade must not switch on. */
   readonly newClusterDefault?: Literal<ConfigValues[Type]>;
