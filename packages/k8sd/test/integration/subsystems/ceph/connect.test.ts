@@ -88,6 +88,11 @@ describe("connecting to Ceph", () => {
     expect(node.journal.latest(9).map(({ id }) => node.journal.secret(id))).toEqual([undefined, undefined]);
   });
 
+  test("reports only the last line of Ceph's errors", async () => {
+    await installCeph("printf 'monclient: hunting\\nError EIO: timed out\\n' >&2; exit 5");
+    await expect(startDaemon().connect("1")).rejects.toThrow(/^Error EIO: timed out$/);
+  });
+
   test("leaves out the class of a file system that does not exist", async () => {
     await installCeph("", "[]");
     expect(await startDaemon().connect("1")).toMatchObject({
