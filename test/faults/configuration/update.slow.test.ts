@@ -9,7 +9,7 @@ import { joins, joinToken } from "../../scenarios/membership/join/nodes.ts";
 import { stagedForTests } from "../../stage.ts";
 import { createFaultPoints, faultEnvironment } from "../points.ts";
 import { createShared } from "../shared-hosts.ts";
-import { everything, hit, victims } from "../victim.ts";
+import { hit, victims } from "../victim.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -43,7 +43,7 @@ const kinds: readonly Kind[] = [
 ];
 
 const commit = 2;
-const moments: readonly BoundaryMoment[] = everything ? ["before-run", "in-run", "after-run"] : ["in-run"];
+const moments: readonly BoundaryMoment[] = ["before-run", "in-run", "after-run"];
 
 for (const { role, flags, from } of kinds) {
   const titles = [...flags.map(([service]) => `Change the settings of ${service}`), "Keep the new configuration"];

@@ -29,13 +29,16 @@ interface Kind {
   readonly undo: boolean;
 }
 
-/** `npm test` interrupts every step once. `pnpm test:faults` tries every boundary with every victim, also with Kubernetes. */
+/**
+ * `npm test` interrupts every step once without Kubernetes, and cuts the power before and after the commit with it.
+ * `pnpm test:faults` tries every boundary with every victim.
+ */
 const kinds: readonly Kind[] = [
   {
     name: "without Kubernetes",
     kubernetes: false,
     moments: everything ? ["before-run", "in-run", "after-run"] : ["in-run"],
-    victims: ["k8sd", "k8s-datastore", "the power"],
+    victims: everything ? ["k8sd", "k8s-datastore", "the power"] : ["k8sd", "k8s-datastore"],
     from: undefined,
     undo: true,
   },
@@ -44,7 +47,7 @@ const kinds: readonly Kind[] = [
     kubernetes: true,
     moments: ["in-run"],
     victims: everything ? ["k8sd", "k8s-datastore", "the power"] : ["the power"],
-    from: "Start kube-apiserver, containerd",
+    from: everything ? "Start kube-apiserver, containerd" : "Open the cluster listener",
     undo: everything,
   },
 ];

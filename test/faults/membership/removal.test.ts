@@ -11,7 +11,7 @@ import { etcdConfig, joins, joinToken } from "../../scenarios/membership/join/no
 import { stagedForTests } from "../../stage.ts";
 import { createFaultPoints, faultEnvironment } from "../points.ts";
 import { shareBetweenTests } from "../shared-hosts.ts";
-import { hit, interrupted, type Victim, victims } from "../victim.ts";
+import { everything, hit, interrupted, type Victim, victims } from "../victim.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -99,7 +99,8 @@ describe.skipIf(reason !== undefined)("removal of a node", () => {
     },
   );
 
-  test.each(cases(removal("worker"), ["the power"]))(
+  const takeovers = cases(removal("worker"), ["the power"]);
+  test.each(everything ? takeovers : takeovers.slice(0, 1))(
     'is finished by other control planes when the requesting one dies in "$title"',
     async ({ step }) => {
       const points = createFaultPoints(at("n1"));

@@ -17,7 +17,7 @@ import { listTokens, ownName, sight } from "./history-hosts.ts";
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
-/** 40 seconds in `npm test`; ten minutes with K8SD_HISTORY=full. */
+/** 40 seconds by default; ten minutes with K8SD_HISTORY=full. */
 const full = process.env.K8SD_HISTORY === "full";
 const durationMs = full ? 600_000 : 40_000;
 const seed = Number(process.env.K8SD_HISTORY_SEED ?? Date.now() % 100_000);

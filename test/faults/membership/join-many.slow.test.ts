@@ -10,18 +10,13 @@ import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { join, joins, joinToken } from "../../scenarios/membership/join/nodes.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
 import { createFaultPoints, type FaultPoints, faultEnvironment } from "../points.ts";
-import { everything } from "../victim.ts";
 import { isUnspent, type JoinRole, joinSteps } from "./join-setup.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
-/** `npm test` tries only the step that does most, and the last one. */
 function stepsToTry(role: JoinRole): readonly { readonly title: string; readonly step: number }[] {
-  const { titles, commit } = joinSteps(role, false);
-  const all = titles.map((title, step) => ({ title, step }));
-  const chosen = [titles.findIndex((title) => /datastore|Write certificates/.test(title)), commit];
-  return everything ? all : all.filter(({ step }) => chosen.includes(step));
+  return joinSteps(role, false).titles.map((title, step) => ({ title, step }));
 }
 
 describe.skipIf(reason !== undefined)("join to three control planes", () => {
@@ -71,7 +66,7 @@ describe.skipIf(reason !== undefined)("join to three control planes", () => {
     return encodeJoinToken({ ...decodeJoinToken(token), addresses: [`${at(0).address}:6400`] });
   }
 
-  const roles: readonly JoinRole[] = everything ? ["worker", "control plane"] : ["worker"];
+  const roles: readonly JoinRole[] = ["worker", "control plane"];
   for (const role of roles) {
     test.each(stepsToTry(role))(
       `continues for a ${role} when the contacted control plane dies in "$title"`,
