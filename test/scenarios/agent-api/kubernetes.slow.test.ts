@@ -1,11 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { webImage } from "../../../packaging/upstream/images/names.ts";
-import { becomesReady, k8s, kubectl } from "../../expect-node.ts";
+import { becomesReady, kubectl } from "../../expect-node.ts";
 import { expectRemoved } from "../../expect-removed.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
+import { enableAgentApi } from "./agent.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -31,27 +32,7 @@ describe.skipIf(reason !== undefined)("a cluster that is managed through the age
   test("is created, stops and starts its workloads, and leaves the machine as it was", async () => {
     await using host = await createNode({ staged: await stagedForTests() });
     const before = await host.snapshot();
-    // The host has no images of the features.
-    const config = "cluster-config: { dns: { enabled: false }, network: { enabled: true } }";
-    const enabled = await host.tryRun(["k8s", "agent-api", "enable", "--file", "-"], { stdin: config });
-    expect(enabled.exitCode, enabled.stderr).toBe(0);
-    await host.writeFile("/root/agent.pem", (await k8s(host, ["agent-api", "credentials", "ann"])).stdout, 0o600);
-    const ask = async (method: string, body = "", below = "") => {
-      const identity = ["--cacert", "/root/agent.pem", "--cert", "/root/agent.pem"];
-      const url = `https://${host.address}:9443/api/v1alpha1/cluster${below}`;
-      const data = body === "" ? [] : ["--data-binary", body];
-      return JSON.parse((await host.run("curl", "-sS", ...identity, "-X", method, ...data, url)).stdout);
-    };
-    const phase = async () => (await ask("GET")).status.phase;
-    const becomes = (wanted: string) =>
-      expect
-        .poll(phase, { timeout: 400_000, interval: 500 })
-        .toBe(wanted)
-        .catch(async (cause: unknown) => {
-          throw new Error(JSON.stringify(await ask("GET", "", "/tasks"), undefined, 1), { cause });
-        });
-
-    const version = /v\d+\.\d+\.\d+/.exec((await host.run("/snap/k8s/current/bin/kubelet", "--version")).stdout)?.[0];
+    const { ask, becomes, version } = await enableAgentApi(host);
     const created = await ask("POST", JSON.stringify({ spec: { version } }));
     expect(created).toMatchObject({ status: { phase: "Provisioning" } });
     await becomes("Provisioned");

@@ -10,38 +10,11 @@ import { callDaemon, createNode, createNodeNetwork, waitForDaemon } from "../../
 import { stagedForTests } from "../../stage.ts";
 import { etcdMembers, joins, joinToken, members } from "../membership/join/nodes.ts";
 import { epochOf } from "../recovery/three.ts";
-import { prefix, put, read, revisionOf } from "./keys.ts";
+import { put, read, revisionOf } from "./keys.ts";
+import { expectCompacted, keyFile, restore, save } from "./snapshots.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
-
-const keyFile = "/root/snapshots.key";
-
-async function save(host: Host): Promise<string> {
-  const saved = await k8s(host, ["snapshot", "save", "--output-format", "json"]);
-  expect(saved.exitCode, saved.stderr).toBe(0);
-  return (JSON.parse(saved.stdout) as { path: string }).path;
-}
-
-async function restore(host: Host, path: string, ...argv: readonly string[]): Promise<string> {
-  const result = await k8s(host, ["snapshot", "restore", path, "--key-file", keyFile, "--yes", ...argv]);
-  if (result.exitCode !== 0) throw new Error(`${result.stderr}\n${(await host.journal("k8sd")).slice(-3_000)}`);
-  return result.stderr;
-}
-
-/** Checks that a watch from this revision on fails, so that clients read all data again. */
-async function expectCompacted(host: Host, revision: number): Promise<void> {
-  const { exitCode, stdout, stderr } = await host.tryRun([
-    "timeout",
-    "20",
-    "/snap/k8s/current/bin/etcdctl",
-    ...["--endpoints", "https://127.0.0.1:2379", "--cacert", "/etc/kubernetes/pki/etcd/ca.crt"],
-    ...["--cert", "/etc/kubernetes/pki/apiserver-etcd-client.crt"],
-    ...["--key", "/etc/kubernetes/pki/apiserver-etcd-client.key"],
-    ...["watch", prefix, "--prefix", "--rev", String(revision + 1)],
-  ]);
-  expect([exitCode === 124, `${stdout}${stderr}`]).toEqual([false, expect.stringContaining("compacted")]);
-}
 
 async function bring(from: Host, to: Host, path: string): Promise<string> {
   await copyFile(join(from.root, path), join(to.root, "root/snapshot"));
@@ -67,27 +40,6 @@ describe.skipIf(reason !== undefined)("a restore from a snapshot", () => {
   afterAll(async () => {
     await Promise.all([n1, n2, n3].map((host) => host?.[Symbol.asyncDispose]()));
     await network?.[Symbol.asyncDispose]();
-  });
-
-  test("on the same node with SQLite restores the data, starts a new epoch, and ends old watches", async () => {
-    const path = await save(n1);
-    await put(n1, "later", "given up");
-    const before = await revisionOf(n1);
-    const wrong = await k8s(n1, ["snapshot", "restore", path, "--key-file", "-"], { stdin: "something else" });
-    expect([wrong.exitCode, wrong.stderr]).toEqual([1, expect.stringContaining("is not a snapshot key")]);
-    const asked = await k8s(n1, ["snapshot", "restore", path, "--key-file", keyFile]);
-    expect([asked.exitCode, asked.stderr]).toEqual([1, expect.stringContaining("Add --yes to run the plan above")]);
-    expect(await read(n1, "later")).toBe("given up");
-
-    expect(await restore(n1, path)).toContain("n1 becomes the only control plane of the cluster. Epoch 2 starts.");
-
-    await becomesReady(n1);
-    expect([await read(n1, "kept"), await read(n1, "later")]).toEqual(["value", ""]);
-    expect(await epochOf(n1)).toBe(2);
-    expect(await revisionOf(n1)).toBeGreaterThan(before + 1_000_000_000);
-    await expectCompacted(n1, before);
-    const { stdout } = await n1.run("ls", "/var/snap/k8s/common/var/lib");
-    expect(stdout).toContain("k8s-datastore.before-epoch-2");
   });
 
   test("encrypts secrets with the current seal key again when the snapshot is older than the key", async () => {
@@ -117,7 +69,7 @@ describe.skipIf(reason !== undefined)("a restore from a snapshot", () => {
     );
     await becomesReady(n2);
     expect(await read(n2, "kept")).toBe("value");
-    expect(await epochOf(n2)).toBe(4);
+    expect(await epochOf(n2)).toBe(3);
     expect(await revisionOf(n2)).toBeGreaterThan(before + 1_000_000_000);
     await expectCompacted(n2, before);
     await expect.poll(() => members(n2), { timeout: 30_000 }).toEqual({ n2: "active" });
@@ -132,7 +84,7 @@ describe.skipIf(reason !== undefined)("a restore from a snapshot", () => {
     await restore(n3, path, "--engine", "sqlite");
     await becomesReady(n3);
     expect([await read(n3, "kept"), await read(n3, "on-etcd")]).toEqual(["value", "too"]);
-    expect(await epochOf(n3)).toBe(5);
+    expect(await epochOf(n3)).toBe(4);
     const left = await k8s(n3, ["leave", "--force"]);
     expect(left.exitCode, left.stderr).toBe(0);
     await restore(n3, path, "--engine", "etcd");

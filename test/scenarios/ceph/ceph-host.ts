@@ -5,7 +5,7 @@ import { obtainPackages } from "../../../packaging/upstream/obtain-packages.ts";
 import { kubectl } from "../../expect-node.ts";
 import { describe, succeeded } from "../../hosts/exec.ts";
 import type { Host } from "../../hosts/types.ts";
-import { type Staged, stagedForTests } from "../../stage.ts";
+import { type Staged, type StageOptions, stagedForTests } from "../../stage.ts";
 
 /** Ceph with the libraries that a machine with Python and systemd may lack. */
 const wish = {
@@ -27,13 +27,13 @@ const merge = `for each in bin sbin lib; do [ ! -d $each ] || { mkdir -p usr/$ea
 rm -rf usr/lib/systemd usr/share/doc usr/share/man`;
 
 /** For hosts that have Ceph's programs. */
-export async function stagedWithCeph(): Promise<Staged> {
+export async function stagedWithCeph(options: Pick<StageOptions, "images"> = {}): Promise<Staged> {
   const root = await obtainPackages("ceph", wish, async ({ debian, directory }) => {
     const { version } = await debian.unpack(wish, directory);
     await execa("sh", ["-ec", merge], { cwd: directory });
     return version;
   });
-  const staged = await stagedForTests();
+  const staged = await stagedForTests(options);
   return { ...staged, usrLayers: [join(root, "usr"), ...staged.usrLayers] };
 }
 
@@ -43,10 +43,10 @@ export async function runCeph(host: Host, file: string, ...argv: string[]): Prom
   return succeeded(describe(file, argv), result).stdout;
 }
 
-/** Starts a Ceph cluster with one daemon of each kind. */
-export async function startCeph(host: Host): Promise<void> {
+/** Starts a Ceph cluster with one daemon of each kind, or only its monitor, which takes a few seconds. */
+export async function startCeph(host: Host, daemons: "all" | "monitor" = "all"): Promise<void> {
   const script = await readFile(join(import.meta.dirname, "start-ceph.sh"), "utf8");
-  await runCeph(host, "sh", "-c", script, "start-ceph", host.address);
+  await runCeph(host, "sh", "-c", script, "start-ceph", host.address, daemons);
 }
 
 /** What Ceph's drivers learn from the objects in Kubernetes. */
@@ -65,12 +65,15 @@ interface Stored {
   readonly parameters: Readonly<Record<string, string>>;
 }
 
+/** Reads the settings of both drivers. */
 export async function readDriverSettings(host: Host): Promise<DriverSettings> {
+  const fsName = await kubectl(host, "get", "storageclass", "cephfs", "-o", "jsonpath={.parameters.fsName}");
+  return { ...(await readRbdSettings(host)), fsName };
+}
+
+export async function readRbdSettings(host: Host): Promise<Omit<DriverSettings, "fsName">> {
   const read = async (...names: string[]) => JSON.parse(await kubectl(host, "get", ...names, "-o", "json")) as Stored;
-  const [rbd, fs] = [
-    (await read("storageclass", "ceph-rbd")).parameters,
-    (await read("storageclass", "cephfs")).parameters,
-  ];
+  const { parameters: rbd } = await read("storageclass", "ceph-rbd");
   const namespace = rbd["csi.storage.k8s.io/node-stage-secret-namespace"] ?? "";
   const secret = await read("secret", rbd["csi.storage.k8s.io/node-stage-secret-name"] ?? "", "-n", namespace);
   const decoded = (name: string) => Buffer.from(secret.data[name] ?? "", "base64").toString();
@@ -79,8 +82,11 @@ export async function readDriverSettings(host: Host): Promise<DriverSettings> {
   const list = JSON.parse(clusters["config.json"] ?? "") as { clusterID: string; monitors: string[] }[];
   return {
     monitors: list.find(({ clusterID }) => clusterID === rbd.clusterID)?.monitors ?? [],
-    ...{ user: decoded("userID"), key: decoded("userKey"), conf: files["ceph.conf"] ?? "" },
-    ...{ pool: rbd.pool ?? "", imageFeatures: rbd.imageFeatures ?? "", fsName: fs.fsName ?? "" },
+    user: decoded("userID"),
+    key: decoded("userKey"),
+    conf: files["ceph.conf"] ?? "",
+    pool: rbd.pool ?? "",
+    imageFeatures: rbd.imageFeatures ?? "",
   };
 }
 

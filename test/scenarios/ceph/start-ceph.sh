@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes a Ceph cluster of this host: sh start-ceph.sh ADDRESS. Its only OSD keeps the data in a sparse file.
+# Makes a Ceph cluster of this host: sh start-ceph.sh ADDRESS all|monitor. Its only OSD keeps the data in a sparse file.
 set -eu
 address=$1 name=$(hostname) fsid=$(cat /proc/sys/kernel/random/uuid)
 state=/var/lib/ceph admin=/etc/ceph/ceph.client.admin.keyring
@@ -33,6 +33,7 @@ ceph-authtool /tmp/mon.keyring --import-keyring "$admin" >/dev/null
 monmaptool --create --addv "$name" "[v2:$address:3300,v1:$address:6789]" --fsid "$fsid" /tmp/monmap >/dev/null
 ceph-mon --mkfs -i "$name" --monmap /tmp/monmap --keyring /tmp/mon.keyring
 ceph-mon -i "$name"
+[ "$2" = all ] || exit 0
 
 ceph auth get-or-create "mgr.$name" mon 'allow profile mgr' osd 'allow *' mds 'allow *' >"$state/mgr/ceph-$name/keyring"
 ceph-mgr -i "$name"

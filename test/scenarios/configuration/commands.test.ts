@@ -4,6 +4,7 @@ import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
 import { callDaemon, createNode, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
+import { changedSince, commandLine, processes } from "./services.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -71,6 +72,13 @@ describe.skipIf(reason !== undefined)("the cluster's configuration", () => {
       "node-role.kubernetes.io/worker": "",
       "k8sd.io/role": "control-plane",
     });
+  });
+
+  test("restarts only the service whose flags change", async () => {
+    const before = await processes(host);
+    await host.run("k8s", "set", "annotations=k8sd/v1alpha/args/kube-scheduler=--v=3");
+    await expect.poll(() => commandLine(host, "kube-scheduler"), { interval: 500 }).toContain("--v=3");
+    expect(await changedSince(host, before)).toEqual(["kube-scheduler"]);
   });
 
   test("changes with 'k8s set', also in the API and the ConfigMap, and survives a restart of k8sd", async () => {

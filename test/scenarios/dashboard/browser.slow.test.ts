@@ -1,5 +1,3 @@
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { createAuthority, issueFrom } from "@k8sd/k8sd/core/pki/certificate.ts";
 import { generateKey, privateKeyPem, publicKeyOf } from "@k8sd/k8sd/core/pki/keys.ts";
 import { noNames } from "@k8sd/k8sd/core/pki/name-encoding.ts";
@@ -14,7 +12,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../membership/join/nodes.ts";
-import { startChromium } from "./chromium.ts";
+import { openDashboard } from "./open-dashboard.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -36,24 +34,6 @@ function createOwnCa() {
     };
   };
   return { pem: ca.pem, issue };
-}
-
-/** Brings a port of the host to this machine, like an ssh tunnel. */
-async function openTunnel(host: Host, port: number): Promise<Disposable & { readonly port: number }> {
-  const server = createServer((socket) => {
-    const child = host.spawn(["busybox", "nc", "127.0.0.1", String(port)]);
-    const end = (): void => {
-      socket.destroy();
-      killGroup(child);
-    };
-    socket.on("error", end).on("close", end).pipe(child.stdin).on("error", end);
-    child.on("exit", end).stdout.pipe(socket);
-  });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  if (address === null || typeof address === "string") throw new Error("the tunnel has no port");
-  return { port: address.port, [Symbol.dispose]: () => void server.close() };
 }
 
 describe.skipIf(reason !== undefined)("k8s dashboard in a browser", () => {
@@ -82,19 +62,8 @@ describe.skipIf(reason !== undefined)("k8s dashboard in a browser", () => {
     await joins(web2, "web-2", await joinToken(first, "web-2", "--worker"));
     await first.run("k8s", "snapshot", "key", "--out", "/root/snapshots.key");
 
-    const command = first.spawn(["k8s", "dashboard"]);
-    let output = "";
-    command.stdout.on("data", (piece) => {
-      output += piece;
-    });
-    const link = /http:\/\/127\.0\.0\.1:(\d+)(\/\?token=\S+)/;
-    await expect.poll(() => output, { timeout: 30_000 }).toMatch(link);
-    const [, port, path] = link.exec(output) ?? [];
-    using tunnel = await openTunnel(first, Number(port));
-    await using browser = await startChromium();
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-    page.setDefaultTimeout(120_000);
-    await page.goto(`http://127.0.0.1:${tunnel.port}${path}`);
+    await using dashboard = await openDashboard(first);
+    const { command, page } = dashboard;
     await page.getByRole("heading", { name: "1 problem" }).waitFor();
     await page.getByRole("row", { name: "web-1" }).getByText("all", { exact: true }).waitFor();
 

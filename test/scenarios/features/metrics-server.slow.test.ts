@@ -18,15 +18,6 @@ describe.skipIf(reason !== undefined)("metrics-server", () => {
   });
   afterAll(() => host?.[Symbol.asyncDispose]());
 
-  test("answers kubectl top", async () => {
-    await expect
-      .poll(async () => (await host.tryRun(["k8s", "kubectl", "top", "node", "--no-headers"])).stdout)
-      .toMatch(new RegExp(`^${host.name} +\\d+m +\\d+% +\\d+Mi +\\d+%`));
-    await expect
-      .poll(async () => JSON.parse((await k8s(host, ["status", "--output-format", "json"])).stdout))
-      .toMatchObject({ "metrics-server": { enabled: true, message: "enabled" } });
-  });
-
   test("lets an autoscaler add Pods to a busy Deployment", async () => {
     await host.writeFile(
       "/tmp/objects.json",

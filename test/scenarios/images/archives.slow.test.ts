@@ -1,7 +1,6 @@
 import { featureImages } from "@k8sd/k8sd/core/components/feature-images.ts";
 import { imageDigestsFile } from "@k8sd/k8sd/core/components/image-digests.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { webImage } from "../../../packaging/upstream/images/names.ts";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
@@ -11,12 +10,10 @@ import { stagedForTests } from "../../stage.ts";
 import { apply, featureMessages, webServer } from "../features/visitor.ts";
 import { ledgerSet } from "../features/workloads.ts";
 import { joins, joinToken } from "../membership/join/nodes.ts";
+import { archiveOf, ctr, imageOf, runs } from "./archives.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
-
-const ctr = ["/snap/k8s/current/bin/ctr", "-a", "/run/containerd/containerd.sock", "-n", "k8s.io", "image"] as const;
-const imageOf = (tag: string): string => `registry.test/shop:${tag}`;
 
 describe.skipIf(reason !== undefined)("images from an archive", () => {
   let network: Network;
@@ -35,34 +32,19 @@ describe.skipIf(reason !== undefined)("images from an archive", () => {
     await network?.[Symbol.asyncDispose]();
   });
 
-  /** Writes an archive with an image that no node has. */
-  async function archiveOf(tag: string): Promise<string> {
-    const path = `/root/shop-${tag}.tar`;
-    await founder.run(...ctr, "tag", webImage, imageOf(tag));
-    await founder.run(...ctr, "export", path, imageOf(tag));
-    await founder.run(...ctr, "rm", "--sync", imageOf(tag));
-    return path;
-  }
-  async function runs(name: string, image: string, node: string): Promise<void> {
-    const overrides = JSON.stringify({ spec: { nodeName: node, terminationGracePeriodSeconds: 1 } });
-    await kubectl(founder, "wait", "serviceaccount/default", "--for=create", "--timeout=110s");
-    await kubectl(founder, "run", name, `--image=${image}`, "--image-pull-policy=Never", `--overrides=${overrides}`);
-    await kubectl(founder, "wait", `pod/${name}`, "--for=condition=Ready", "--timeout=180s");
-  }
-
   test("are on the nodes that exist, and on one that joins later", async () => {
-    const first = await k8s(founder, ["images", "import", await archiveOf("1")]);
+    const first = await k8s(founder, ["images", "import", await archiveOf(founder, "1")]);
     expect(first.exitCode, first.stderr).toBe(0);
     expect(first.stdout).toBe(`${imageOf("1")}\n`);
     await joins(worker, "w1", await joinToken(founder, "w1", "--worker"));
-    const second = await k8s(founder, ["images", "import", await archiveOf("2")]);
+    const second = await k8s(founder, ["images", "import", await archiveOf(founder, "2")]);
     expect(second.exitCode, second.stderr).toBe(0);
     expect(second.stderr).toContain("Nodes: 2 imported");
-    await runs("old", imageOf("1"), "w1");
-    await runs("new", imageOf("2"), "w1");
-    await runs("own", imageOf("1"), "n1");
+    await runs(founder, "old", imageOf("1"), "w1");
+    await runs(founder, "new", imageOf("2"), "w1");
+    await runs(founder, "own", imageOf("1"), "n1");
     const { stdout } = await worker.run(...ctr, "list", "--quiet", "name~=registry.test/shop@");
-    await runs("exact", stdout.trim().split("\n")[0] ?? "", "w1");
+    await runs(founder, "exact", stdout.trim().split("\n")[0] ?? "", "w1");
   });
 
   test("a file without an image is refused, and a removed archive is deleted on all nodes", async () => {

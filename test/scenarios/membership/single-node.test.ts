@@ -141,22 +141,6 @@ describe.skipIf(reason !== undefined)("a node bootstrapped with one command", ()
     expect(JSON.parse(stdout)).toMatchObject({ error_code: 0, metadata: { token: expect.any(String) } });
   });
 
-  test("lets a user in with a token of its own", async () => {
-    const socket = "/var/snap/k8s/common/var/lib/k8sd/state/control.socket";
-    const { stdout } = await host.run(
-      ...["curl", "-sS", "--unix-socket", socket, "--data", '{"username": "ann", "groups": ["system:masters"]}'],
-      "http://localhost/1.0/kubernetes/auth/tokens",
-    );
-    const { metadata } = JSON.parse(stdout) as { metadata: { token: string } };
-    const whoami = ["auth", "whoami", "-o", "jsonpath={.status.userInfo.username}"];
-    const flags = [
-      "--kubeconfig=/dev/null",
-      `--certificate-authority=${pki}/ca.crt`,
-      "--server=https://127.0.0.1:6443",
-    ];
-    expect(await kubectl(host, ...flags, `--token=${metadata.token}`, ...whoami)).toBe("ann");
-  });
-
   test("collects a report without secrets", async () => {
     const { stdout } = await host.run("k8s", "inspect", "/root/report.tar.gz");
     expect(stdout).toMatch(/^Wrote \/root\/report\.tar\.gz \(\d+\.\d MB\)\.\n/);

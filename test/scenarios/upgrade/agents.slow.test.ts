@@ -1,20 +1,18 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { becomesReady, bootstrap, k8s } from "../../expect-node.ts";
+import { becomesReady, k8s } from "../../expect-node.ts";
 import { hit } from "../../faults/victim.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
-import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
-import { createNodeNetwork } from "../../node.ts";
-import { type Staged, stagedForTests } from "../../stage.ts";
-import { joins, joinToken } from "../membership/join/nodes.ts";
-import { createReleaseHost, releaseOf, stageRelease } from "./release-host.ts";
+import type { Staged } from "../../stage.ts";
+import { createAgentPair } from "./agent-pair.ts";
+import { releaseOf, stageRelease } from "./release-host.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)("an upgrade of a control plane and a worker", () => {
+  const stack = new AsyncDisposableStack();
   let staged: Staged;
-  let network: Network;
   let hosts: readonly Host[] = [];
   let n1: Host;
   let w1: Host;
@@ -26,32 +24,14 @@ describe.skipIf(reason !== undefined)("an upgrade of a control plane and a worke
   };
 
   beforeAll(async () => {
-    staged = await stagedForTests();
-    network = await createNodeNetwork(staged);
-    const create = (name: string) =>
-      createReleaseHost({ name, staged, network, version: "0.1.0", flags: ["--agent-only"] });
-    hosts = await Promise.all([create("n1"), create("w1")]);
-    [n1, w1] = hosts as [Host, Host];
-    await bootstrap(n1);
-    await joins(w1, "w1", await joinToken(n1, "w1", "--worker"));
-    for (const host of hosts) await becomesReady(host);
+    ({ staged, n1, w1 } = stack.use(await createAgentPair()));
+    hosts = [n1, w1];
   });
-  afterAll(async () => {
-    await Promise.all(hosts.map((host) => host[Symbol.asyncDispose]()));
-    await network?.[Symbol.asyncDispose]();
-  });
-
-  test("is refused while a node lacks the release", async () => {
-    await stageRelease(n1, staged.snap, "0.2.0");
-    const plan = () => k8s(n1, ["upgrade", "plan"]);
-    await expect.poll(async () => (await plan()).stderr, { timeout: 120_000 }).toContain("w1 does not have k8sd 0.2.0");
-    expect((await k8s(n1, ["upgrade", "apply", "--no-snapshot"])).stderr).toContain("nothing was changed");
-    await stageRelease(w1, staged.snap, "0.2.0");
-    await expect.poll(async () => (await plan()).exitCode, { timeout: 120_000 }).toBe(0);
-    expect(await releases()).toEqual(["0.1.0", "0.1.0"]);
-  });
+  afterAll(() => stack.disposeAsync());
 
   test("changes both nodes, also when k8sd is killed and the power fails", async () => {
+    for (const host of hosts) await stageRelease(host, staged.snap, "0.2.0");
+    await expect.poll(() => k8s(n1, ["upgrade", "plan"])).toMatchObject({ exitCode: 0 });
     const running = k8s(n1, ["upgrade", "apply", "--no-snapshot"], { timeoutMs: 600_000 });
     await expect.poll(() => releaseOf(n1), { timeout: 120_000, interval: 100 }).toBe("0.2.0");
     await hit(n1, "k8sd");

@@ -1,13 +1,13 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { webImage } from "../../../../packaging/upstream/images/names.ts";
-import { becomesReady, bootstrap, k8s, kubectl } from "../../../expect-node.ts";
-import { hostsUnavailable } from "../../../hosts/available.ts";
-import { scanHost } from "../../../hosts/scan.ts";
-import type { Host, HostSnapshot } from "../../../hosts/types.ts";
-import { createNode } from "../../../node.ts";
-import { stagedForTests } from "../../../stage.ts";
+import { webImage } from "../../../packaging/upstream/images/names.ts";
+import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
+import { hostsUnavailable } from "../../hosts/available.ts";
+import { scanHost } from "../../hosts/scan.ts";
+import type { Host, HostSnapshot } from "../../hosts/types.ts";
+import { createNode } from "../../node.ts";
+import { stagedForTests } from "../../stage.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -49,7 +49,7 @@ describe.skipIf(reason !== undefined)("the removal of the package without 'k8s l
   test("comes after hooks that limit the open files of containers, unless the administrator does", async () => {
     const directory = "/etc/systemd/system/snap.k8s.containerd.service.d";
     const file = `${directory}/containerd-defaults.conf`;
-    const hook = await readFile(join(import.meta.dirname, "../../../../snap/hooks/configure"), "utf8");
+    const hook = await readFile(join(import.meta.dirname, "../../../snap/hooks/configure"), "utf8");
     await host.writeFile("/run/configure", hook, 0o755);
     const configure = async () => {
       await host.run("/run/configure");
@@ -76,7 +76,7 @@ describe.skipIf(reason !== undefined)("the removal of the package without 'k8s l
 
   test("leaves no processes, mounts, interfaces, routes, firewall rules or files", async () => {
     await host.run("systemctl", "stop", "k8sd", "k8s-*");
-    const hook = await readFile(join(import.meta.dirname, "../../../../snap/hooks/remove"), "utf8");
+    const hook = await readFile(join(import.meta.dirname, "../../../snap/hooks/remove"), "utf8");
     await host.writeFile("/run/remove", hook, 0o755);
     const snap = ["SNAP=/snap/k8s/current", "SNAP_COMMON=/var/snap/k8s/common"];
     const { exitCode, stderr } = await host.tryRun(["env", ...snap, "/run/remove"], { timeoutMs: 300_000 });
