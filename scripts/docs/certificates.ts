@@ -11,8 +11,13 @@ import type { NodeIdentity, NodeRole } from "../../packages/k8sd/src/core/pki/no
 type Rows = readonly (readonly string[])[];
 
 const node: NodeIdentity = {
-  ...{ id: "ID", nodeName: "n1", hostName: "n1", addresses: ["10.0.0.5"], serviceIps: ["10.152.183.1"] },
-  ...{ clusterDomain: "cluster.local", extraSans: [] },
+  id: "ID",
+  nodeName: "n1",
+  hostName: "n1",
+  addresses: ["10.0.0.5"],
+  serviceIps: ["10.152.183.1"],
+  clusterDomain: "cluster.local",
+  extraSans: [],
 };
 const [atOnce, later] = ["at once", "within five minutes"];
 

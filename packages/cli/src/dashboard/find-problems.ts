@@ -85,7 +85,10 @@ const ofNodes: Find = ({ status, mesh }) =>
     const what = liveness === "left" ? "k8sd was stopped there." : `It does not answer${reason}.`;
     const message = `${what} Start it, or remove it for good with 'k8s remove-node ${name}'.`;
     return {
-      ...{ state: "failed", subject: name, message, command: "sudo k8s mesh" },
+      state: "failed",
+      subject: name,
+      message,
+      command: "sudo k8s mesh",
       ...(since === undefined ? {} : { since }),
     };
   });

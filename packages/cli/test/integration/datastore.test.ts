@@ -86,8 +86,14 @@ member:     node2   learner   https://10.0.0.2:2379
   test("status shows the state of each member", async () => {
     const [n1, n2] = report.members;
     const well = {
-      ...{ version: "3.6.16", leader: true, behind: 0, size: 25 * 1024 ** 2, "size-in-use": 20.5 * 1024 ** 2 },
-      ...{ quota: 2 * 1024 ** 3, alarms: ["NOSPACE"], "last-defragmented": "2026-01-02T03:04:05.000Z" },
+      version: "3.6.16",
+      leader: true,
+      behind: 0,
+      size: 25 * 1024 ** 2,
+      "size-in-use": 20.5 * 1024 ** 2,
+      quota: 2 * 1024 ** 3,
+      alarms: ["NOSPACE"],
+      "last-defragmented": "2026-01-02T03:04:05.000Z",
     };
     const members = [n1 && { ...n1, ...well }, n2 && { ...n2, problem: "connection refused", alarms: [] }];
     await using daemon = await createFakeDaemon(answering({ ...report, members: members.flatMap((one) => one ?? []) }));

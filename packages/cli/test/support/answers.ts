@@ -10,8 +10,15 @@ const snapshot: Snapshot = {
   path: "/var/snap/k8s/common/snapshots/cluster-20260821.k8s-snapshot",
   bytes: 1_234_567,
   content: {
-    ...{ created: at, cluster: "c0ffee", epoch: 1, node: "node-a", engine: "sqlite", revision: 4711, keys: 321 },
-    ...{ versions: { k8sd: "1.0.0" }, key: "0123abcd" },
+    created: at,
+    cluster: "c0ffee",
+    epoch: 1,
+    node: "node-a",
+    engine: "sqlite",
+    revision: 4711,
+    keys: 321,
+    versions: { k8sd: "1.0.0" },
+    key: "0123abcd",
   },
 };
 
@@ -48,8 +55,16 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
   listJoinTokens: {
     tokens: [
       {
-        ...{ id: "0a1b2c3d4e5f", role: "worker", name: "", state: "valid", uses: 3, used: 1, joining: 1 },
-        ...{ cidrs: ["10.0.0.0/8"], created: at, expires: "2026-08-22T10:00:00.000Z" },
+        id: "0a1b2c3d4e5f",
+        role: "worker",
+        name: "",
+        state: "valid",
+        uses: 3,
+        used: 1,
+        joining: 1,
+        cidrs: ["10.0.0.0/8"],
+        created: at,
+        expires: "2026-08-22T10:00:00.000Z",
       },
     ],
   },
@@ -63,8 +78,15 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     replica: { epoch: 1, revision: 12 },
     peers: [
       {
-        ...{ id: "w1", name: "w1", role: "worker", "peer-id": "12D3KooW", addresses: ["10.0.0.9:6401"] },
-        ...{ state: "dead", since: later, "last-contact": at, connected: false },
+        id: "w1",
+        name: "w1",
+        role: "worker",
+        "peer-id": "12D3KooW",
+        addresses: ["10.0.0.9:6401"],
+        state: "dead",
+        since: later,
+        "last-contact": at,
+        connected: false,
         problem: { reason: "tcp", detail: "connection refused" },
       },
     ],
@@ -82,8 +104,14 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
   },
   recover: { epoch: 2, backup: "/var/snap/k8s/common/backup", rejoin: ["node-b"] },
   datastoreStatus: {
-    ...{ engine: "etcd", endpoints: ["https://127.0.0.1:2379"], version: "3.6.8", revision: 4711 },
-    ...{ size: 20_000_000, "size-in-use": 8_000_000, alarms: [], "seal-key": { id: "a1", "waiting-for": [] } },
+    engine: "etcd",
+    endpoints: ["https://127.0.0.1:2379"],
+    version: "3.6.8",
+    revision: 4711,
+    size: 20_000_000,
+    "size-in-use": 8_000_000,
+    alarms: [],
+    "seal-key": { id: "a1", "waiting-for": [] },
     members: [{ name: "node-a", address: "10.0.0.1", role: "voter", version: "3.6.8", leader: true }],
   },
   migrateDatastore: { from: "sqlite", to: "etcd", "paused-at": at, "pause-ms": 120 },
@@ -99,20 +127,33 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
   fetchSnapshot: snapshot,
   snapshotStore: {
     store: {
-      ...{ url: "https://s3.example.com", bucket: "backups", prefix: "k8s/", region: "us-east-1" },
+      url: "https://s3.example.com",
+      bucket: "backups",
+      prefix: "k8s/",
+      region: "us-east-1",
       "access-key-id": "AKIA",
     },
   },
   setSnapshotStore: {},
   snapshotSchedule: {
     schedule: { every: 21_600e9, keep: 7, directory: "/backups", store: false, node: "node-a" },
-    ...{ last: at, path: snapshot.path, next: "2026-08-21T16:00:00.000Z" },
+    last: at,
+    path: snapshot.path,
+    next: "2026-08-21T16:00:00.000Z",
   },
   setSnapshotSchedule: {},
   planRestore: {
-    ...{ mode: "in-place", node: "node-a", engine: "sqlite", epoch: 2, created: at, cluster: "c0ffee", keys: 321 },
+    mode: "in-place",
+    node: "node-a",
+    engine: "sqlite",
+    epoch: 2,
+    created: at,
+    cluster: "c0ffee",
+    keys: 321,
     from: { node: "node-a", engine: "sqlite", revision: 4711, epoch: 1 },
-    ...{ kept: ["w1"], removed: [], backup: "/var/snap/k8s/common/backup" },
+    kept: ["w1"],
+    removed: [],
+    backup: "/var/snap/k8s/common/backup",
   },
   restoreSnapshot: { node: "node-a", epoch: 2, backup: "/var/snap/k8s/common/backup" },
   setAddress: { name: "node-a", address: "10.0.1.1:6400", addresses: ["10.0.1.1"], peers: { w1: "" } },
@@ -130,7 +171,11 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     datastore: { type: "etcd" },
   },
   nodeHistory: {
-    ...{ times: [1_787_306_400], "commit-ms": [0.4], "api-ms": [3], memory: [0.5], disk: [0.3] },
+    times: [1_787_306_400],
+    "commit-ms": [0.4],
+    "api-ms": [3],
+    memory: [0.5],
+    disk: [0.3],
     "unreachable-nodes": [1],
   },
   nodeVersions: { nodes: [{ name: "node-a", k8sd: "1.0.0", kubernetes: "1.36.3" }] },
@@ -140,8 +185,10 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     // Long expired, so that the rest of their life is the same on every day.
     certificates: [
       {
-        ...{ name: "apiserver", expires: "2020-01-01T00:00:00Z" },
-        ...{ "certificate-authority": "kubernetes-ca", "externally-managed": false },
+        name: "apiserver",
+        expires: "2020-01-01T00:00:00Z",
+        "certificate-authority": "kubernetes-ca",
+        "externally-managed": false,
       },
     ],
     "certificate-authorities": [{ name: "kubernetes-ca", expires: "2020-01-01T00:00:00Z", "externally-managed": true }],
@@ -151,15 +198,21 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
   listOperations: {
     operations: [
       {
-        ...{ id: "op-2", kind: "configure", state: "failed", "request-id": "r-2", "started-at": at },
-        ...{ "finished-at": later, error: "cannot start kubelet" },
+        id: "op-2",
+        kind: "configure",
+        state: "failed",
+        "request-id": "r-2",
+        "started-at": at,
+        "finished-at": later,
+        error: "cannot start kubelet",
       },
       { id: "op-1", kind: "bootstrap", state: "running", "request-id": "r-1", "started-at": at },
     ],
   },
   cancelOperation: {},
   planUpgrade: {
-    ...{ k8sd: "1.1.0", kubernetes: "1.37.0" },
+    k8sd: "1.1.0",
+    kubernetes: "1.37.0",
     nodes: [
       { name: "node-a", role: "control-plane", k8sd: "1.0.0", kubernetes: "1.36.3" },
       { name: "w1", role: "worker", k8sd: "1.0.0", kubernetes: "1.36.3" },
@@ -167,7 +220,10 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     problems: [{ reason: "w1 is not ready: NodeReady: kubelet is stopped", remedy: "See 'k8s status' there." }],
   },
   upgradeStatus: {
-    ...{ phase: "running", k8sd: "1.1.0", kubernetes: "1.37.0", reason: "w1 installs its release" },
+    phase: "running",
+    k8sd: "1.1.0",
+    kubernetes: "1.37.0",
+    reason: "w1 installs its release",
     snapshot: snapshot.path,
     nodes: [
       { name: "node-a", role: "control-plane", state: "done" },
@@ -175,24 +231,32 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     ],
   },
   applyUpgrade: {
-    ...{ phase: "done", k8sd: "1.1.0", kubernetes: "1.37.0" },
+    phase: "done",
+    k8sd: "1.1.0",
+    kubernetes: "1.37.0",
     nodes: [{ name: "node-a", role: "control-plane", state: "done" }],
   },
   changeUpgrade: {
-    ...{ phase: "paused", k8sd: "1.1.0", kubernetes: "1.37.0" },
+    phase: "paused",
+    k8sd: "1.1.0",
+    kubernetes: "1.37.0",
     nodes: [
       { name: "node-a", role: "control-plane", state: "done" },
       { name: "w1", role: "worker", state: "waiting" },
     ],
   },
   abortUpgrade: {
-    ...{ phase: "aborted", k8sd: "1.1.0", kubernetes: "1.37.0" },
+    phase: "aborted",
+    k8sd: "1.1.0",
+    kubernetes: "1.37.0",
     nodes: [{ name: "node-a", role: "control-plane", state: "waiting" }],
   },
   listImages: {
     archives: [
       {
-        ...{ id: "op-1", name: "shop.tar", bytes: 12_345_678 },
+        id: "op-1",
+        name: "shop.tar",
+        bytes: 12_345_678,
         images: ["registry.example/shop/cart:2", "registry.example/shop/web:2"],
         nodes: [
           { name: "node-a", state: "imported" },

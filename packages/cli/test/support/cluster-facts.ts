@@ -10,7 +10,11 @@ export const fact = <T>(value: T): Fact<T> => ({ value, at: now });
 type Node = NonNullable<ClusterStatus["nodes"]>[number];
 
 export const nodeNamed = (name: string, more: Partial<Node> = {}): Node => ({
-  ...{ name, role: "control-plane", state: "active", address: "10.0.0.1:6400", liveness: "alive" },
+  name,
+  role: "control-plane",
+  state: "active",
+  address: "10.0.0.1:6400",
+  liveness: "alive",
   ...more,
 });
 
@@ -36,8 +40,12 @@ export function factsWith(more: Partial<ClusterFacts> = {}): ClusterFacts {
     upgrade: fact({ phase: "none", nodes: [] }),
     audit: fact([]),
     history: fact({
-      ...{ times: [now / 1000], "commit-ms": [0.4], "api-ms": [3] },
-      ...{ memory: [0.5], disk: [0.25], "unreachable-nodes": [0] },
+      times: [now / 1000],
+      "commit-ms": [0.4],
+      "api-ms": [3],
+      memory: [0.5],
+      disk: [0.25],
+      "unreachable-nodes": [0],
     }),
     ...more,
   };

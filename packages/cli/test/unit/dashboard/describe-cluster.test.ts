@@ -47,7 +47,9 @@ describe("a problem", () => {
     expect(problems).toEqual([
       expect.objectContaining({ state: "failed", command: "sudo modprobe br_netfilter" }),
       {
-        ...{ state: "failed", subject: "Services", message: "kubelet is stopped (exit 1), kube-proxy is stopped" },
+        state: "failed",
+        subject: "Services",
+        message: "kubelet is stopped (exit 1), kube-proxy is stopped",
         command: "sudo journalctl -n 50 -u '*kubelet.service'",
       },
       { state: "warning", subject: "Name servers of Pods", message: "no name server" },
@@ -72,8 +74,15 @@ describe("a problem", () => {
   test("is a node that does not answer, once, with the reason", () => {
     const nodes = [nodeNamed("node-a"), nodeNamed("n1", { liveness: "dead", "last-contact": hoursAgo(1) })];
     const peer: MeshPeerStatus = {
-      ...{ id: "1", name: "n1", role: "control-plane", "peer-id": "", addresses: [], state: "dead", since: at },
-      ...{ connected: false, problem: { reason: "tcp", detail: "connection refused" } },
+      id: "1",
+      name: "n1",
+      role: "control-plane",
+      "peer-id": "",
+      addresses: [],
+      state: "dead",
+      since: at,
+      connected: false,
+      problem: { reason: "tcp", detail: "connection refused" },
     };
     const about = (message: string) =>
       problemsWith({
@@ -81,7 +90,10 @@ describe("a problem", () => {
         mesh: fact({ ...noMesh, running: true, peers: [peer] }),
       });
     const dead = {
-      ...{ state: "failed", subject: "n1", command: "sudo k8s mesh", since: hoursAgo(1) },
+      state: "failed",
+      subject: "n1",
+      command: "sudo k8s mesh",
+      since: hoursAgo(1),
       message: expect.stringMatching(/^It does not answer: no connection \(TCP\): connection refused\. Start it, or/),
     };
     expect(about("Node n1 is not ready: no contact")).toEqual([dead]);
@@ -94,21 +106,28 @@ describe("a problem", () => {
   test("is a certificate that was not renewed in time", () => {
     const days = (count: number) => hoursAgo(-24 * count);
     const certificate = (name: string, from: number, to: number, external = false): CertificateStatus => ({
-      ...{ name, issued: days(from), expires: days(to) },
-      ...{ "certificate-authority": "ca", "externally-managed": external },
+      name,
+      issued: days(from),
+      expires: days(to),
+      "certificate-authority": "ca",
+      "externally-managed": external,
     });
     const about = (...certificates: CertificateStatus[]) =>
       problemsWith({ certificates: fact({ certificates, "certificate-authorities": [] }) });
     expect(about(certificate("apiserver", -100, 265), certificate("short", -1, 1))).toEqual([]);
     expect(about(certificate("kubelet", -353, 12), certificate("apiserver", -354, 11))).toEqual([
       {
-        ...{ state: "warning", subject: "Certificate apiserver", message: "It expires in 11d. So does kubelet." },
+        state: "warning",
+        subject: "Certificate apiserver",
+        message: "It expires in 11d. So does kubelet.",
         command: "sudo k8s refresh-certs --expires-in 1y",
       },
     ]);
     expect(about(certificate("apiserver", -366, -1, true))).toEqual([
       {
-        ...{ state: "failed", subject: "Certificate apiserver", command: "sudo k8s certs csr apiserver" },
+        state: "failed",
+        subject: "Certificate apiserver",
+        command: "sudo k8s certs csr apiserver",
         message: expect.stringMatching(/^It has expired\. Let your CA sign this request, /),
       },
     ]);
@@ -116,8 +135,11 @@ describe("a problem", () => {
 
   test("is a certificate of another CA, once", () => {
     const certificate = {
-      ...{ name: "kubelet", issued: hoursAgo(24 * 60), expires: hoursAgo(-24 * 30) },
-      ...{ "certificate-authority": "own", "externally-managed": true },
+      name: "kubelet",
+      issued: hoursAgo(24 * 60),
+      expires: hoursAgo(-24 * 30),
+      "certificate-authority": "own",
+      "externally-managed": true,
     };
     const notice = {
       ...condition("CertificatesRenewed", "the first of them expires soon: kubelet"),
@@ -144,7 +166,9 @@ describe("a problem", () => {
     const about = (more: Parameters<typeof statusWith>[0] = {}) =>
       problemsWith({ status: fact(statusWith({ nodes: [...nodes, off], ...more })), links, node: "n4" });
     const broken = {
-      ...{ state: "warning", subject: "n3", command: "sudo k8s mesh" },
+      state: "warning",
+      subject: "n3",
+      command: "sudo k8s mesh",
       message:
         "It does not reach n1, n2: no connection (TCP). Open TCP port 6401 between them. 'k8s mesh' on n3 tells more.",
     };
@@ -172,14 +196,22 @@ describe("a problem", () => {
 
   test("is a failed operation until it succeeds", () => {
     const operation = (id: string, state: OperationStatus["state"], hours: number): OperationStatus => ({
-      ...{ id, kind: "configure", state, "request-id": id, "started-at": hoursAgo(hours) },
-      ...{ "finished-at": hoursAgo(hours), ...(state === "failed" ? { error: "no disk" } : {}) },
+      id,
+      kind: "configure",
+      state,
+      "request-id": id,
+      "started-at": hoursAgo(hours),
+      "finished-at": hoursAgo(hours),
+      ...(state === "failed" ? { error: "no disk" } : {}),
     });
     const failed = operation("op-1", "failed", 2);
     expect(problemsWith({ operations: fact([failed]) })).toEqual([
       {
-        ...{ state: "warning", subject: "Operation configure", message: "It failed: no disk" },
-        ...{ command: "sudo k8s operations follow op-1", since: hoursAgo(2) },
+        state: "warning",
+        subject: "Operation configure",
+        message: "It failed: no disk",
+        command: "sudo k8s operations follow op-1",
+        since: hoursAgo(2),
       },
     ]);
     expect(problemsWith({ operations: fact([operation("op-2", "done", 1), failed]) })).toEqual([]);
@@ -267,7 +299,13 @@ describe("a section", () => {
 
   test("names the node that acted", () => {
     const peer: MeshPeerStatus = {
-      ...{ id: "1ef3", name: "n2", role: "worker", "peer-id": "", addresses: [], state: "alive", since: at },
+      id: "1ef3",
+      name: "n2",
+      role: "worker",
+      "peer-id": "",
+      addresses: [],
+      state: "alive",
+      since: at,
       connected: true,
     };
     const entry = { at, actor: "node 1ef3", action: "a", outcome: "ok", details: {} };
@@ -289,13 +327,11 @@ test("plots keep the peaks of a day, and the gap while the node was off", () => 
   const nothing = minutes.map(() => null);
   const history = {
     times: minutes.map((minute) => start + 60 * minute + (minute >= 1000 ? 7200 : 0)),
-    ...{
-      "commit-ms": values,
-      "api-ms": nothing,
-      memory: values.map(() => 0.5),
-      disk: nothing,
-      "unreachable-nodes": nothing,
-    },
+    "commit-ms": values,
+    "api-ms": nothing,
+    memory: values.map(() => 0.5),
+    disk: nothing,
+    "unreachable-nodes": nothing,
   };
   const [commit, memory, ...others] = describeCluster(factsWith({ history: fact(history) })).plots;
   expect(others).toEqual([]);

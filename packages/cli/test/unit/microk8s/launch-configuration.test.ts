@@ -111,6 +111,7 @@ persistentClusterToken: my-token-with-32-random-characters
 join: { url: a, worker: true }`;
   expect(readLaunchConfiguration(text)).toMatchObject({
     node: { "extra-node-kubelet-args": { "--max-pods": "250", "--v": null } },
-    ...{ token: "", ignored: ["persistentClusterToken of a worker"] },
+    token: "",
+    ignored: ["persistentClusterToken of a worker"],
   });
 });

@@ -7,8 +7,14 @@ test("reports that a slow stream has drained, also if another message was sent w
   const outbox = createOutbox(socket as unknown as Duplex);
   const drained = vi.fn();
   const stream: Outgoing = {
-    ...{ id: 1, window: 1_000_000, queue: [], queued: 0, trailers: undefined, counted: false },
-    ...{ drained, finished: () => {} },
+    id: 1,
+    window: 1_000_000,
+    queue: [],
+    queued: 0,
+    trailers: undefined,
+    counted: false,
+    drained,
+    finished: () => {},
   };
   const send = (size: number) => outbox.message(stream, Buffer.alloc(headroom + size));
   socket.writableLength = 200_000;

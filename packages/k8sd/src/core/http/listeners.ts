@@ -97,7 +97,9 @@ export async function listenUnix(
 export async function listenTls(options: TlsOptions, handler: RequestListener): Promise<TlsListener> {
   const { host, port, ca, http2 } = options;
   const context = ({ cert, key }: TlsKeyPair) => ({
-    ...{ cert, key, minVersion: "TLSv1.2" as const },
+    cert,
+    key,
+    minVersion: "TLSv1.2" as const,
     ...(ca === undefined ? {} : { ca }),
   });
   const server = createTlsServer(

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { Agent, request } from "node:https";
-import { createSecureContext, type SecureContext } from "node:tls";
+import { Agent, type RequestOptions, request } from "node:https";
+import { type ConnectionOptions, createSecureContext, type SecureContext } from "node:tls";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { requestError, statusError } from "./kube-error.ts";
@@ -44,8 +44,9 @@ export function createTransport(config: KubeconfigContent): Transport {
     const body = call.body === undefined ? undefined : JSON.stringify(call.body);
     return new Promise<IncomingMessage>((resolve, reject) => {
       secureContext ??= createSecureContext({ ca, cert, key, minVersion: "TLSv1.2" });
-      const outgoing = request(new URL(call.path, base), {
-        ...{ agent, secureContext },
+      const options: RequestOptions & Pick<ConnectionOptions, "secureContext"> = {
+        agent,
+        secureContext,
         method: call.method,
         signal,
         headers: {
@@ -53,7 +54,8 @@ export function createTransport(config: KubeconfigContent): Transport {
           ...(body === undefined ? {} : { "content-type": call.contentType ?? "application/json" }),
           ...(body === undefined ? {} : { "content-length": Buffer.byteLength(body) }),
         },
-      });
+      };
+      const outgoing = request(new URL(call.path, base), options);
       outgoing.once("error", (error) => {
         // The server closed an idle connection just when it was reused. Only reads are safe to repeat.
         if (mayRepeat && outgoing.reusedSocket && !signal.aborted) resolve(send(call, signal, false));

@@ -13,9 +13,12 @@ export async function warnAbout(
   const event: Event = {
     metadata: { namespace: "default", name: `${name}.${now.toString(16)}` },
     involvedObject: { apiVersion, kind, name, ...(uid === undefined ? {} : { uid }) },
-    ...{ type: "Warning", reason, message: message.slice(0, maxMessage) },
+    type: "Warning",
+    reason,
+    message: message.slice(0, maxMessage),
     source: { component: "k8sd" },
-    ...{ firstTimestamp: at, lastTimestamp: at },
+    firstTimestamp: at,
+    lastTimestamp: at,
   };
   await kube.create(events, event, { signal });
 }

@@ -150,7 +150,9 @@ export function createJournal(db: NodeDb, now: () => number): Journal {
     latest: (limit) => latest.all(limit).map(fromRow),
     summary: () =>
       summary.all().map(({ kind, state, count, finished, elapsed }) => ({
-        ...{ kind, state, count },
+        kind,
+        state,
+        count,
         finishedAt: finished ?? undefined,
         elapsedMs: elapsed ?? undefined,
       })),

@@ -159,7 +159,10 @@ async function exchange(
   const headers = { host: address, "content-type": "application/json", "content-length": Buffer.byteLength(payload) };
   const request = httpRequest({
     createConnection: () => socket,
-    ...{ method: spec.method, path: spec.path, headers, signal },
+    method: spec.method,
+    path: spec.path,
+    headers,
+    signal,
   });
   return payloadOf(await responseTo(request, payload));
 }

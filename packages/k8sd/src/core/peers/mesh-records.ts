@@ -56,7 +56,14 @@ export function fromRecords(entries: ReadonlyMap<string, { value: string }>, con
     const { id, name, role, state, addresses, k8sdAddress, publicKeyFingerprint, meshPeer, changedAt } = member;
     return [
       {
-        ...{ id, name, role, state, addresses, k8sdAddress, publicKeyFingerprint, changedAt },
+        id,
+        name,
+        role,
+        state,
+        addresses,
+        k8sdAddress,
+        publicKeyFingerprint,
+        changedAt,
         ...(meshPeer === undefined ? {} : { meshPeer }),
         podCidrs: podCidrsOf(config, member),
       },

@@ -29,8 +29,12 @@ export function issueServerPair(authority: AgentApiAuthority, names: SubjectAltN
   const privateKey = generateKey();
   const cert = issueCertificate(
     {
-      ...{ subject: { commonName: "k8sd-agent-api" }, names, publicKey: privateKey, usages: ["server"] },
-      ...{ lifetimeMs: lifetimes.leaf, now },
+      subject: { commonName: "k8sd-agent-api" },
+      names,
+      publicKey: privateKey,
+      usages: ["server"],
+      lifetimeMs: lifetimes.leaf,
+      now,
     },
     authorityOf(authority),
   );
@@ -59,7 +63,11 @@ export function issueClientPair(
   const subject = { commonName: name, organization: organizations[role] };
   const cert = issueCertificate(
     {
-      ...{ subject, names: noNames, publicKey: privateKey, usages: ["client"], now },
+      subject,
+      names: noNames,
+      publicKey: privateKey,
+      usages: ["client"],
+      now,
       lifetimeMs: lifetimeMs === 0 ? lifetimes.leaf : lifetimeMs,
     },
     authorityOf(authority),

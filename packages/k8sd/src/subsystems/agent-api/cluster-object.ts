@@ -38,7 +38,9 @@ const clusterObject = z.strictObject({
       networking: z
         .strictObject({
           ...subnets,
-          ...{ cniManifestURL: text, cniName: text, cniVersion: text },
+          cniManifestURL: text,
+          cniName: text,
+          cniVersion: text,
           cilium: z.strictObject({ cliVersion: text, installKubeProxy: flag }).optional(),
           clusterCni: product,
         })
@@ -185,4 +187,13 @@ export function isEmpty(value: unknown): boolean {
 
 function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** The form in which the desired state is stored. */
+export function withoutPassword({ clusterRuntime, ...wish }: ClusterWish): ClusterWish {
+  if (clusterRuntime === undefined) return wish;
+  const { registryAuth, ...cri } = clusterRuntime.clusterCri ?? {};
+  const { password: _secret, ...auth } = registryAuth ?? {};
+  const clusterCri = registryAuth === undefined ? cri : { ...cri, registryAuth: auth };
+  return { ...wish, clusterRuntime: { ...clusterRuntime, clusterCri } };
 }

@@ -111,7 +111,8 @@ export function bootstrapConfigOf(
     "cluster-config": {
       ...given,
       network: {
-        ...{ ...usual.network, ...given.network },
+        ...usual.network,
+        ...given.network,
         ...(cniName === undefined ? {} : { enabled: cniName !== noNetwork }),
       },
       dns: { ...usual.dns, ...given.dns },
@@ -184,7 +185,9 @@ export function inTermsOfObject(error: unknown, { wish, fieldOf }: ReadCluster):
           details: {
             problems: problems.map((each) => ({
               ...each,
-              ...{ field: named(each.field), message: named(each.message), remedy: named(each.remedy) },
+              field: named(each.field),
+              message: named(each.message),
+              remedy: named(each.remedy),
             })),
           },
         }),

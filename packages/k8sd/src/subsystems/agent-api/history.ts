@@ -43,7 +43,10 @@ const sentences: Readonly<Record<string, Readonly<Record<State, string>>>> = {
 
 function entry(operation: string, state: State, at: string, error?: string): HistoryEntry {
   return {
-    ...{ operation, Status: state, message: sentences[operation]?.[state] ?? operation, lastExecuted: at },
+    operation,
+    Status: state,
+    message: sentences[operation]?.[state] ?? operation,
+    lastExecuted: at,
     ...(error === undefined ? {} : { reason: error }),
   };
 }

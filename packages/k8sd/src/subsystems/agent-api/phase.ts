@@ -125,7 +125,11 @@ export function conditionsOf(state: NodeState, status: ClusterStatus | undefined
 }
 
 const upgradeFailure = (message = ""): Observed => ({
-  ...{ type: "UpgradeSuccess", status: "False", reason: "UpgradeFailed", message, severity: "Warning" },
+  type: "UpgradeSuccess",
+  status: "False",
+  reason: "UpgradeFailed",
+  message,
+  severity: "Warning",
 });
 
 function failureOf({ kind, error = "" }: OperationStatus): Observed {

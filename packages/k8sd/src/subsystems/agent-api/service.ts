@@ -15,7 +15,15 @@ import { localStorage } from "../features/local-storage/local-storage.ts";
 import { certificatesOf } from "./certificates.ts";
 import { changesOf, upgradeTarget } from "./change-cluster.ts";
 import { begun, inTurn } from "./changes.ts";
-import { apiVersion, type ClusterWish, kind, parseWish, readCluster, specOf } from "./cluster-object.ts";
+import {
+  apiVersion,
+  type ClusterWish,
+  kind,
+  parseWish,
+  readCluster,
+  specOf,
+  withoutPassword,
+} from "./cluster-object.ts";
 import {
   bootstrapConfigOf,
   clusterType,
@@ -204,12 +212,15 @@ export function createAgentService(deps: AgentServiceDeps): AgentService {
     const wish = phase === "Deleted" ? {} : { ...currentWish(installed), ...change };
     const isMember = identity.read() !== undefined;
     return asJson({
-      ...{ apiVersion, kind },
+      apiVersion,
+      kind,
       ...(Object.keys(wish).length === 0 ? {} : { spec: specOf(wish) }),
       status: {
         ...(isMember && installed.kubernetes ? { kubernetesVersion: versionText(installed.kubernetes) } : {}),
         ...(isMember && wish.cniVersion ? { cniVersion: wish.cniVersion } : {}),
-        ...{ phase, unschedulable: isMember && (wish.disableWorkloads ?? false), conditions },
+        phase,
+        unschedulable: isMember && (wish.disableWorkloads ?? false),
+        conditions,
       },
     });
   }
@@ -384,14 +395,6 @@ const creations = ["bootstrap", "join", "restore"];
 
 /** Renews all certificates for a year. */
 const renewal = { seed: 0n, "expiration-seconds": lifetimes.leaf / 1000 };
-
-function withoutPassword({ clusterRuntime, ...wish }: ClusterWish): ClusterWish {
-  if (clusterRuntime === undefined) return wish;
-  const { registryAuth, ...cri } = clusterRuntime.clusterCri ?? {};
-  const { password: _secret, ...auth } = registryAuth ?? {};
-  const clusterCri = registryAuth === undefined ? cri : { ...cri, registryAuth: auth };
-  return { ...wish, clusterRuntime: { ...clusterRuntime, clusterCri } };
-}
 
 /** Removes undefined values, which JSON does not have. */
 function asJson(value: object): JsonObject {

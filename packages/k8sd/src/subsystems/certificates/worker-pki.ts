@@ -61,7 +61,10 @@ export function workerPki(
       privateKey: createPrivateKey(key),
     };
     const pem = signRequest(certificateRow(row.name).name, csr, {
-      ...{ node, role: "worker", authority, now: new Date(at) },
+      node,
+      role: "worker",
+      authority,
+      now: new Date(at),
       ...(lifetimeMs === undefined ? {} : { lifetimeMs }),
     });
     return [`${row.name}-crt`, withChain(pem, row, all)];

@@ -59,7 +59,10 @@ export function createUpgradeApi(deps: UpgradeDeps) {
     return members
       .filter(({ state }) => state === "active")
       .map(({ id, name, role }) => ({
-        ...{ id, name, role, report: reports.get(id) },
+        id,
+        name,
+        role,
+        report: reports.get(id),
         contact: id === self ? "answers" : deps.contact(id),
       }));
   }
@@ -231,7 +234,9 @@ function statusOf(record: UpgradeRecord | undefined): UpgradeStatus {
     ...(reason === undefined ? {} : { reason }),
     ...(snapshot === undefined ? {} : { snapshot }),
     nodes: nodes.map(({ name, role, state, reason: why }) => ({
-      ...{ name, role, state },
+      name,
+      role,
+      state,
       ...(why === undefined ? {} : { reason: why }),
     })),
   };

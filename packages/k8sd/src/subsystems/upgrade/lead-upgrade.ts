@@ -110,7 +110,8 @@ export function leadUpgrade({ datastore, kube, members, notices, log }: UpgradeL
 
 /** The cluster has nodes of two releases until somebody remembers the pause. */
 const pausedNotice = (upgrade: UpgradeRecord): Notice => ({
-  ...{ reason: "Paused", harmless: true },
+  reason: "Paused",
+  harmless: true,
   message: `the upgrade to ${releaseText(upgrade)} is paused: continue it with 'k8s upgrade resume'`,
 });
 

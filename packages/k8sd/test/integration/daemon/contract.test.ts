@@ -37,7 +37,11 @@ const valid: { readonly [N in EndpointName]?: RequestInputOf<N> } = {
     "k8sd-address": "192.0.2.9:1",
   },
   prepareMember: {
-    ...{ secret: "none", name: "n9", role: "worker", addresses: ["192.0.2.9"], "k8sd-address": "192.0.2.9:1" },
+    secret: "none",
+    name: "n9",
+    role: "worker",
+    addresses: ["192.0.2.9"],
+    "k8sd-address": "192.0.2.9:1",
     attempt: "1",
   },
   migrateDatastore: { to: "sqlite" },

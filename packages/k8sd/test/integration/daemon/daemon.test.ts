@@ -82,7 +82,11 @@ describe("k8sd", () => {
     // Its certificates are deleted already.
     const node = { ...record, name: "w", role: "worker", addresses: ["192.0.2.10"], k8sdAddress, via };
     const joined = {
-      ...{ operation: operationType("join"), requestId: "join", input: { ...node, skewMs: 0 }, commit: 0, result: {} },
+      operation: operationType("join"),
+      requestId: "join",
+      input: { ...node, skewMs: 0 },
+      commit: 0,
+      result: {},
       steps: [{ kind: "announce", title: "Announce the node", args: null }],
     };
     const original = { name: "w", address: k8sdAddress };

@@ -48,7 +48,12 @@ export async function memberStates(
     if (status === undefined) return { member, alarms, ...(problem === undefined ? {} : { problem }) };
     const { version, leader, raftAppliedIndex, dbSize, dbSizeInUse, dbSizeQuota } = status;
     return {
-      ...{ member, alarms, version, leads: leader === member.id, size: dbSize, inUse: dbSizeInUse },
+      member,
+      alarms,
+      version,
+      leads: leader === member.id,
+      size: dbSize,
+      inUse: dbSizeInUse,
       behind: Math.max(0, newest - raftAppliedIndex),
       ...(dbSizeQuota > 0 ? { quota: dbSizeQuota } : {}),
     };

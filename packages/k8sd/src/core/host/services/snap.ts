@@ -72,7 +72,9 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
     signal: AbortSignal,
   ): Promise<void> {
     const options = {
-      ...{ deadlineMs: changeMs, intervalMs: 1_000, signal },
+      deadlineMs: changeMs,
+      intervalMs: 1_000,
+      signal,
       remedy: `Run 'snap changes' and look at the log of ${name}.`,
     };
     const isDone = await poll(

@@ -111,7 +111,9 @@ export function createRotationFollower(deps: FollowDeps) {
       async (node, rows) => {
         const { files, pki } = await renewOwn(node, { ...known, ...secrets }, new Date(deps.now()), {
           // kubelet gives Pods new tokens after a restart.
-          ...{ rows, newKeys: true, restart: true },
+          rows,
+          newKeys: true,
+          restart: true,
           keepsNames: true,
         });
         for (const file of files) await writeFileAtomic(file);

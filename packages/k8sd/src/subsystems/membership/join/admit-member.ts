@@ -306,7 +306,15 @@ function claimOf(request: ReserveRequest, caller: Caller): Claim {
   refuseOddName({ name });
   const nodeId = nodeIdOf(publicKeyFingerprint);
   return {
-    ...{ secret, nodeId, name, role, publicKeyFingerprint, addresses, k8sdAddress, versions, source: caller.source },
+    secret,
+    nodeId,
+    name,
+    role,
+    publicKeyFingerprint,
+    addresses,
+    k8sdAddress,
+    versions,
+    source: caller.source,
     ...(meshPeer === undefined ? {} : { meshPeer }),
     ...(caller.names === undefined ? {} : { otherNames: caller.names }),
   };

@@ -31,8 +31,6 @@ export interface DeadNodesDeps {
   readonly log: Logger;
 }
 
-export type DeadNodes = ReturnType<typeof createDeadNodes>;
-
 /** A healthy control plane answers in milliseconds. */
 const askMs = 5_000;
 /** Reads only memory unless a member is dead. */

@@ -46,8 +46,11 @@ export function targetsHere(
     ...peer.map((address) => probe(address, { what: "each other" })),
     ...nameServers.filter(hasPods).map(
       (address): Target => ({
-        ...{ protocol: "dns", address, port: 53 },
-        ...{ what: `the name server ${address}`, hooks: hooksTo(address) },
+        protocol: "dns",
+        address,
+        port: 53,
+        what: `the name server ${address}`,
+        hooks: hooksTo(address),
         // A NetworkPolicy may let Pods reach the cluster's DNS, but not this test, which is no Pod.
         ...(address === cluster ? { optional: true } : {}),
       }),

@@ -49,9 +49,19 @@ function aNode(name: string, address: string, role: MemberRecord["role"]): Node 
   const db = openNodeDb(":memory:");
   const roster = createRoster(key.fingerprint, createRosterStore<KnownMember>(db), Date.now);
   const member: MemberRecord = {
-    ...{ id: key.id, name, role, addresses: [address], k8sdAddress: `${address}:6400`, state: "active" },
-    ...{ publicKeyFingerprint: key.fingerprint, meshPeer: key.meshPeer, incarnation: 1, versions: {} },
-    ...{ podSubnetIndex: 1, changedAt: 0, revision: 5 },
+    id: key.id,
+    name,
+    role,
+    addresses: [address],
+    k8sdAddress: `${address}:6400`,
+    state: "active",
+    publicKeyFingerprint: key.fingerprint,
+    meshPeer: key.meshPeer,
+    incarnation: 1,
+    versions: {},
+    podSubnetIndex: 1,
+    changedAt: 0,
+    revision: 5,
   };
   const base = aBootstrapInput({ kubernetes: true });
   const spec = { ...base.spec, name, role, addresses: [address], k8sdAddress: `${address}:6400` };

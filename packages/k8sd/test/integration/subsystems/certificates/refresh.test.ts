@@ -209,8 +209,12 @@ describe("refresh-certs", () => {
     expect(commonName).toBe("system:node:n1");
     const certificate = issueCertificate(
       {
-        ...{ subject: { commonName }, names, publicKey, usages: ["server"] },
-        ...{ lifetimeMs: 86_400_000, now: new Date() },
+        subject: { commonName },
+        names,
+        publicKey,
+        usages: ["server"],
+        lifetimeMs: 86_400_000,
+        now: new Date(),
       },
       { certificate: readCertificates(ca, "ca")[0], privateKey: readPrivateKey(caKey, "ca") },
     );
@@ -231,8 +235,12 @@ describe("refresh-certs", () => {
     const { names, publicKey, commonName } = await request();
     const certificate = issueCertificate(
       {
-        ...{ subject: { commonName }, names: { ...names, dns: [...names.dns, "old.example.org"] }, publicKey },
-        ...{ usages: ["server"], lifetimeMs: 86_400_000, now: new Date() },
+        subject: { commonName },
+        names: { ...names, dns: [...names.dns, "old.example.org"] },
+        publicKey,
+        usages: ["server"],
+        lifetimeMs: 86_400_000,
+        now: new Date(),
       },
       {
         certificate: readCertificates(await readFile(path("ca.crt"), "utf8"), "ca")[0],

@@ -55,14 +55,23 @@ async function answerTo(spec: object, conditions: readonly object[], annotations
   const subject = { commonName: "system:node:w1", organization: "system:nodes" };
   const csr = createCsr(subject, { dns: ["w1"], ip: ["10.0.0.2"] }, generateKey());
   const request = {
-    ...{ signerName: "k8sd.io/kubelet-serving", username: "system:node:w1", groups: ["system:nodes"] },
-    ...{ usages: ["digital signature", "key encipherment", "server auth"], request: btoa(csr), ...spec },
+    signerName: "k8sd.io/kubelet-serving",
+    username: "system:node:w1",
+    groups: ["system:nodes"],
+    usages: ["digital signature", "key encipherment", "server auth"],
+    request: btoa(csr),
+    ...spec,
   };
   const object = { metadata: { name: "r1" }, spec: request, status: { conditions } };
   api.put(`${path}/r1`, object);
   const controller = signRequests({
-    ...{ host, log: pino({ level: "silent" }), now: Date.now, seal: createSealFile(host.paths.sealKey) },
-    ...{ members: () => members, kube: async () => kube, datastore: async () => cluster.controlPlane().datastore },
+    host,
+    log: pino({ level: "silent" }),
+    now: Date.now,
+    seal: createSealFile(host.paths.sealKey),
+    members: () => members,
+    kube: async () => kube,
+    datastore: async () => cluster.controlPlane().datastore,
     node: () => ({ ...node, config: { ...node.config, annotations } }),
   } as unknown as RequestSignerDeps);
   while ((await controller.reconcile(signal)) === 0);
@@ -141,7 +150,9 @@ test.each([
   expect(denied?.conditions).toMatchObject([{ type: "Denied", message: expect.stringContaining(reason) }]);
   const shown = await kube.list(events, { namespace: "default", signal });
   expect(shown.items.at(-1)).toMatchObject({
-    ...{ type: "Warning", reason: "K8sdDeny", message: expect.stringContaining(reason) },
+    type: "Warning",
+    reason: "K8sdDeny",
+    message: expect.stringContaining(reason),
     involvedObject: { kind: "CertificateSigningRequest", name: "r1" },
   });
 });

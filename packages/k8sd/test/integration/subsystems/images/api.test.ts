@@ -47,8 +47,16 @@ async function createMember(name: string) {
   const paths = createPaths({ root: join(base, name), snap: "/snap", snapCommon: join(base, name, "common") });
   const { datastore } = cluster.controlPlane();
   const record: StoredMember = {
-    ...{ id: nodeIdOf(key), name, role: "control-plane", state: "active", addresses: [], k8sdAddress: "" },
-    ...{ publicKeyFingerprint: key, incarnation: 1, versions: {}, changedAt: 0 },
+    id: nodeIdOf(key),
+    name,
+    role: "control-plane",
+    state: "active",
+    addresses: [],
+    k8sdAddress: "",
+    publicKeyFingerprint: key,
+    incarnation: 1,
+    versions: {},
+    changedAt: 0,
   };
   const founder = { op: "delete", range: { key: "k8sd/members/founder" } } as const;
   const put = { op: "put", key: `k8sd/members/${record.id}`, value: JSON.stringify(record) } as const;
@@ -62,14 +70,20 @@ async function createMember(name: string) {
     executors: createImportExecutors({ host, connections }),
   });
   const images = createImagesApi({
-    ...{ connections, runner, paths },
+    connections,
+    runner,
+    paths,
     member: () => ({ id: record.id, node: { kubernetes: true } }) as ReturnType<NodeContext["member"]>,
     contact: () => "answers",
   });
   const notices = createNotices();
   const follow = (from: Paths | undefined) =>
     followImageArchives({
-      ...{ host, notices, failed: new Map(), idleMs: 5_000, isBusy: () => journal.unfinished().length > 0 },
+      host,
+      notices,
+      failed: new Map(),
+      idleMs: 5_000,
+      isBusy: () => journal.unfinished().length > 0,
       report: (report, abort) => images.report(report, { key }, abort),
       fetch: async (id, at) => {
         if (from === undefined) throw new Error("no control plane has it");

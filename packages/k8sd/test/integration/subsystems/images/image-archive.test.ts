@@ -8,7 +8,9 @@ import { type TarEntry, writeTar } from "../../../../../../packaging/upstream/im
 import { readImageArchive } from "../../../../src/subsystems/images/image-archive.ts";
 
 const file = (path: string, content: unknown): TarEntry => ({
-  ...{ kind: "file", path, mode: 0o644 },
+  kind: "file",
+  path,
+  mode: 0o644,
   content: Buffer.from(typeof content === "string" ? content : JSON.stringify(content)),
 });
 const layer = file("0a1b/layer.tar", "x".repeat(3_000_000));

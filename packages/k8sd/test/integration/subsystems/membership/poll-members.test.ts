@@ -21,8 +21,14 @@ const signal = () => AbortSignal.timeout(240_000);
 async function aWorker() {
   const nodeKey = createNodeKey(generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey);
   const own: ClusterMember = {
-    ...{ id: nodeKey.id, name: "w1", addresses: ["10.0.0.9"], "k8sd-address": "10.0.0.9:6400", role: "worker" },
-    ...{ state: "active", "pod-cidrs": [], key: nodeKey.fingerprint },
+    id: nodeKey.id,
+    name: "w1",
+    addresses: ["10.0.0.9"],
+    "k8sd-address": "10.0.0.9:6400",
+    role: "worker",
+    state: "active",
+    "pod-cidrs": [],
+    key: nodeKey.fingerprint,
   };
   const asked: string[] = [];
   const answer = async (request: IncomingMessage, response: ServerResponse) => {

@@ -120,7 +120,9 @@ test("a worker reports whether kubelet is ready", async () => {
   await using api = await startApiServer();
   const notices = createNotices();
   const state = publishNodeState({
-    ...{ name: "w1", tellsReadiness: true, notices },
+    name: "w1",
+    tellsReadiness: true,
+    notices,
     probe: () => [],
     encryption: async () => "",
     kube: async () => createKubeClient(api.kubeconfig),

@@ -33,8 +33,16 @@ beforeEach(async () => {
   const put = (machine: Machine) => {
     const role = machine.name === "w1" ? "worker" : "control-plane";
     const record: StoredMember = {
-      ...{ id: machine.id, name: machine.name, role, state: "active", addresses: [], k8sdAddress: "" },
-      ...{ publicKeyFingerprint: machine.key, incarnation: 1, versions: {}, changedAt: 0 },
+      id: machine.id,
+      name: machine.name,
+      role,
+      state: "active",
+      addresses: [],
+      k8sdAddress: "",
+      publicKeyFingerprint: machine.key,
+      incarnation: 1,
+      versions: {},
+      changedAt: 0,
     };
     return { op: "put", key: `k8sd/members/${machine.id}`, value: JSON.stringify(record) } as const;
   };
@@ -66,7 +74,10 @@ function openControlPlane(machine: Machine) {
   });
   const notices = createNotices();
   const leader = leadUpgrade({
-    ...{ datastore: async () => datastore, members: upgrade.candidates, notices, log },
+    datastore: async () => datastore,
+    members: upgrade.candidates,
+    notices,
+    log,
     kube: async () => kubernetes.client,
   });
   const apply = (): Promise<UpgradeStatus> =>

@@ -5,7 +5,9 @@ import { nodeIdOf } from "../../../../src/core/node/key.ts";
 import type { Installation, InstalledRelease, Releases } from "../../../../src/subsystems/upgrade/checks/releases.ts";
 
 export const releaseOf = (k8sd: string, kubernetes?: string): InstalledRelease => ({
-  ...{ revision: `r-${k8sd}`, k8sd, folder: `/snap/k8s/r-${k8sd}` },
+  revision: `r-${k8sd}`,
+  k8sd,
+  folder: `/snap/k8s/r-${k8sd}`,
   ...(kubernetes === undefined ? {} : { kubernetes }),
 });
 

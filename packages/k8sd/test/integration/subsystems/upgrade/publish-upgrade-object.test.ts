@@ -15,7 +15,11 @@ afterEach(() => cluster[Symbol.asyncDispose]());
 const node = (name: string, state: "waiting" | "done") =>
   ({ id: name, name, role: "control-plane", revision: "1234", state }) as const;
 const record: UpgradeRecord = {
-  ...{ id: "first", phase: "running", k8sd: "0.5.0", kubernetes: "1.37.3", drains: true },
+  id: "first",
+  phase: "running",
+  k8sd: "0.5.0",
+  kubernetes: "1.37.3",
+  drains: true,
   nodes: [node("n1", "done"), node("n2", "waiting")],
 };
 
@@ -40,7 +44,9 @@ test("an upgrade appears as an object of Kubernetes, also when it is repeated", 
   expect(await publish({ ...record, phase: "failed" })).toMatchObject({ phase: "Failed" });
   const nodes = [node("n1", "done"), node("n2", "done")];
   expect(await publish({ ...record, id: "second", phase: "done", nodes })).toEqual({
-    ...{ phase: "Completed", strategy: "InPlace", upgradedNodes: ["n1", "n2"] },
+    phase: "Completed",
+    strategy: "InPlace",
+    upgradedNodes: ["n1", "n2"],
   });
   expect(api.paths()).toContain("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/upgrades.k8sd.io");
 });

@@ -36,7 +36,10 @@ test("meshMembers returns active and leaving members with a peer ID; control pla
   expect(meshMembers(all)).toEqual([
     { id: "cp", peerId: "peer of cp", addresses: ["10.0.0.1:7001", "[fd00::1]:7001"], author: true },
     {
-      ...{ id: "worker", peerId: "peer of worker", addresses: ["10.0.0.1:6401", "[fd00::1]:6401"], author: false },
+      id: "worker",
+      peerId: "peer of worker",
+      addresses: ["10.0.0.1:6401", "[fd00::1]:6401"],
+      author: false,
       joinedAt: 6,
     },
     { id: "leaving", peerId: "peer of leaving", addresses: ["10.0.0.1:6401", "[fd00::1]:6401"], author: false },

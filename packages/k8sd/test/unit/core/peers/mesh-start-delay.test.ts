@@ -5,8 +5,15 @@ import type { KnownMember } from "../../../../src/core/peers/roster.ts";
 const came = 1_000_000;
 
 const member = (id: string, change: Partial<KnownMember> = {}): KnownMember => ({
-  ...{ id, name: id, role: "worker", state: "active", addresses: [], k8sdAddress: "", publicKeyFingerprint: "" },
-  ...{ podCidrs: [], changedAt: came },
+  id,
+  name: id,
+  role: "worker",
+  state: "active",
+  addresses: [],
+  k8sdAddress: "",
+  publicKeyFingerprint: "",
+  podCidrs: [],
+  changedAt: came,
   ...change,
 });
 

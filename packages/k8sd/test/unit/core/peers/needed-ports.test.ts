@@ -4,7 +4,10 @@ import { listPorts, neededPorts } from "../../../../src/core/peers/needed-ports.
 const config = { apiserver: { port: 16_443 }, datastore: { type: "sqlite", "etcd-peer-port": 12_380 } };
 const cluster = { config, kubernetes: true };
 const node = (role: "control-plane" | "worker") => ({
-  ...{ name: "n", role, addresses: ["10.0.0.1"], k8sdAddress: "10.0.0.1:7400" },
+  name: "n",
+  role,
+  addresses: ["10.0.0.1"],
+  k8sdAddress: "10.0.0.1:7400",
 });
 
 test.each([

@@ -34,7 +34,10 @@ function aChain() {
   const middle = issueCertificate(
     {
       ...base,
-      ...{ subject: { commonName: "middle" }, names: noNames, publicKey: publicKeyOf(middleKey), usages: "authority" },
+      subject: { commonName: "middle" },
+      names: noNames,
+      publicKey: publicKeyOf(middleKey),
+      usages: "authority",
     },
     root,
   );

@@ -160,7 +160,8 @@ describe("the Cluster object", () => {
     const body = { spec: { ...spec, networking: { podSubnet: "10.1.0.0/16" } } };
     expect(bootstrapConfigOf(readCluster(JSON.stringify(body)), installed, defaults)).toMatchObject({
       "cluster-config": { network: { enabled: true }, dns: { enabled: false } },
-      ...{ "pod-cidr": "10.1.0.0/16", "etcd-port": 2400 },
+      "pod-cidr": "10.1.0.0/16",
+      "etcd-port": 2400,
     });
   });
 

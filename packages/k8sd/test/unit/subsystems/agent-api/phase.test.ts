@@ -4,7 +4,11 @@ import { historyOf, tasksOf } from "../../../../src/subsystems/agent-api/history
 import { conditionsOf, phaseOf, requireNoUpgrade, withTimes } from "../../../../src/subsystems/agent-api/phase.ts";
 
 const operation = (kind: string, state: OperationStatus["state"], minute = 0): OperationStatus => ({
-  ...{ id: `${kind}-${minute}`, kind, state, "request-id": "r", "started-at": `2026-08-21T10:0${minute}:00.000Z` },
+  id: `${kind}-${minute}`,
+  kind,
+  state,
+  "request-id": "r",
+  "started-at": `2026-08-21T10:0${minute}:00.000Z`,
   ...(state === "running" ? {} : { "finished-at": `2026-08-21T10:0${minute}:30.000Z` }),
   ...(state === "failed" ? { error: "no disk" } : {}),
 });

@@ -133,7 +133,10 @@ function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
   const seal = mortal(createSealFile(host.paths.sealKey));
   const datastore = async () => ({ ...plane.datastore, txn: mortal(plane.datastore.txn) });
   const context = {
-    ...{ host, seal, now: Date.now, log: pino({ level: "silent" }) },
+    host,
+    seal,
+    now: Date.now,
+    log: pino({ level: "silent" }),
     connections: () => ({ datastore }),
     inKubernetes: {
       renewTokens: mortal(async () => {

@@ -154,7 +154,11 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
         paths,
         services: { files: programs.files, statuses: async (names: []) => names.map(() => ({ state: "running" })) },
       },
-      ...{ seal, now: Date.now, log: pino({ level: "silent" }), notices: createNotices(), kube: kubeOf },
+      seal,
+      now: Date.now,
+      log: pino({ level: "silent" }),
+      notices: createNotices(),
+      kube: kubeOf,
       connections: () => ({ datastore: async () => connectDatastore(node.spec) }),
       sealKey: {
         state: async () => ({ id: String(sealKeys), "waiting-for": [] }),
@@ -162,13 +166,16 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
           sealKeys += 1;
         },
       },
-      ...{ journal: { unfinished: () => [] }, exclusive: createExclusive(), audit: { record: () => {} } },
+      journal: { unfinished: () => [] },
+      exclusive: createExclusive(),
+      audit: { record: () => {} },
       identity: {
         commit: ({ node: next }: { node: LocalNode }) => {
           node = next;
         },
       },
-      ...{ member: () => ({ id: node.nodeId, clusterId: "c", node }), renewed: () => {} },
+      member: () => ({ id: node.nodeId, clusterId: "c", node }),
+      renewed: () => {},
     } as never);
     const caller = { caller: { actor: "root", source: "unix" }, signal };
     const settle = async (): Promise<void> => {

@@ -28,7 +28,10 @@ const context = "cluster-secrets";
 const secrets = JSON.stringify({ "ca-key": "hidden" });
 const access = { "datastore-ca-crt": "ca", "datastore-client-crt": "crt", "datastore-client-key": "hidden" };
 const store = {
-  ...{ url: "https://s3.example", bucket: "b", prefix: "", region: "r" },
+  url: "https://s3.example",
+  bucket: "b",
+  prefix: "",
+  region: "r",
   credentials: { accessKeyId: "a", secretAccessKey: "s" },
 };
 

@@ -94,8 +94,14 @@ async function aNode(
     return { datastore: async () => datastore } as Connections;
   };
   const controller = applyConfig({
-    ...{ ...deps, config, journal, runner, notices, connections },
-    ...{ members: () => [], version: "1" },
+    ...deps,
+    config,
+    journal,
+    runner,
+    notices,
+    connections,
+    members: () => [],
+    version: "1",
   });
   let revision = 1;
   return {

@@ -51,8 +51,12 @@ describe("PUT cluster/config with certificates for an external etcd", () => {
     const [c1, c2] = [stack.use(await createNode("c1")), stack.use(await createNode("c2"))];
     const { "ca-crt": ca, "client-crt": crt, "client-key": key } = accessOf(pkis.first);
     const config = {
-      ...{ "disable-system-tuning": true, "datastore-type": "external", "datastore-servers": [url] },
-      ...{ "datastore-ca-crt": ca, "datastore-client-crt": crt, "datastore-client-key": key },
+      "disable-system-tuning": true,
+      "datastore-type": "external",
+      "datastore-servers": [url],
+      "datastore-ca-crt": ca,
+      "datastore-client-crt": crt,
+      "datastore-client-key": key,
     };
     const answer = await c1.call("POST", "/1.0/k8sd/cluster", { name: "c1", address: c1.address, config });
     expect(answer.json.error).toBe("");

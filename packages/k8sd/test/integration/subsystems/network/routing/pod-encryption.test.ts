@@ -25,7 +25,12 @@ const keys = { n1: generateKey(), n2: generateKey(), n3: generateKey() };
 function aMember(id: keyof typeof keys, change: Partial<KnownMember> = {}): KnownMember {
   const number = id.slice(1);
   return {
-    ...{ id, name: id, role: "worker", state: "active", publicKeyFingerprint: "", changedAt: 0 },
+    id,
+    name: id,
+    role: "worker",
+    state: "active",
+    publicKeyFingerprint: "",
+    changedAt: 0,
     addresses: [`10.0.0.${number}`, `fd00::${number}`],
     k8sdAddress: `10.0.0.${number}:6400`,
     podCidrs: [`10.1.${number}.0/24`, `fd01::${number}00/120`],
@@ -68,7 +73,10 @@ test("WireGuard gets the other nodes, the packet size and an address, and no key
   const notices = createNotices();
   let isWanted = false;
   const encryption = createPodEncryption("n1", {
-    ...{ host: { run, paths }, notices, nodeKey: keys.n1, isWanted: () => isWanted },
+    host: { run, paths },
+    notices,
+    nodeKey: keys.n1,
+    isWanted: () => isWanted,
     spec: () => ({
       addresses: ["10.0.0.1"],
       machine: { mtus: { "10.0.0.1": 9000 } } as never,

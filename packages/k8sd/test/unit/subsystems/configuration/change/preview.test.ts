@@ -5,8 +5,12 @@ import { aBootstrapInput } from "../../../../support/bootstrap-input.ts";
 
 const node = aBootstrapInput({ kubernetes: true });
 const worker = {
-  ...{ id: "w", name: "w1", role: "worker" as const, state: "active" },
-  ...{ addresses: ["192.0.2.20"], k8sdAddress: "192.0.2.20:6400" },
+  id: "w",
+  name: "w1",
+  role: "worker" as const,
+  state: "active",
+  addresses: ["192.0.2.20"],
+  k8sdAddress: "192.0.2.20:6400",
 };
 /** State of this node: kubelet's arguments were changed manually, so that they do not change. */
 const files: Pick<ServiceFiles, "preview" | "isOutdated"> = {

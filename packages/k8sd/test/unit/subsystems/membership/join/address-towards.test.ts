@@ -3,8 +3,11 @@ import type { NetworkInterface } from "../../../../../src/core/host/host.ts";
 import { addressTowards } from "../../../../../src/subsystems/membership/join/address-towards.ts";
 
 const v6 = (address: string, temporary = false) => ({
-  ...{ address, temporary },
-  ...{ family: 6 as const, prefix: 64, internal: false },
+  address,
+  temporary,
+  family: 6 as const,
+  prefix: 64,
+  internal: false,
 });
 const interfaces: readonly NetworkInterface[] = [
   { name: "eth0", addresses: [v6("fe80::1"), v6("2001:db8:1::5"), v6("2001:db8:2::5"), v6("2001:db8:2::a1b2", true)] },

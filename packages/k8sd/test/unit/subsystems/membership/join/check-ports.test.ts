@@ -42,7 +42,8 @@ describe("ports that a firewall closes on a joining node", () => {
     server.close();
     await once(server, "close");
     const answers = [{ open: true }, {}].map((seen) => ({
-      ...{ from: "a", closed: [] },
+      from: "a",
+      closed: [],
       needed: [
         { node: "a", address: "127.0.0.1", port, program: "k8sd, membership", ...seen },
         { node: "b", address: "127.0.0.1", port, program: "k8sd" },
