@@ -1,3 +1,4 @@
+import type { JsonObject } from "@bufbuild/protobuf";
 import { bounds } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { z } from "zod";
@@ -196,4 +197,9 @@ export function withoutPassword({ clusterRuntime, ...wish }: ClusterWish): Clust
   const { password: _secret, ...auth } = registryAuth ?? {};
   const clusterCri = registryAuth === undefined ? cri : { ...cri, registryAuth: auth };
   return { ...wish, clusterRuntime: { ...clusterRuntime, clusterCri } };
+}
+
+/** Removes undefined values, which JSON does not have. */
+export function asJson(value: object): JsonObject {
+  return JSON.parse(JSON.stringify(value)) as JsonObject;
 }

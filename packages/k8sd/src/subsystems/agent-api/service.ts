@@ -17,6 +17,7 @@ import { changesOf, upgradeTarget } from "./change-cluster.ts";
 import { begun, inTurn } from "./changes.ts";
 import {
   apiVersion,
+  asJson,
   type ClusterWish,
   kind,
   parseWish,
@@ -395,8 +396,3 @@ const creations = ["bootstrap", "join", "restore"];
 
 /** Renews all certificates for a year. */
 const renewal = { seed: 0n, "expiration-seconds": lifetimes.leaf / 1000 };
-
-/** Removes undefined values, which JSON does not have. */
-function asJson(value: object): JsonObject {
-  return JSON.parse(JSON.stringify(value)) as JsonObject;
-}
