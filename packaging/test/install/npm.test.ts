@@ -46,8 +46,7 @@ describe("the command k8s of the npm package", () => {
   });
 
   // On a machine with k8sd, the command runs the installed program instead.
-  if (existsSync("/snap/k8s/current")) return;
-  test("explains what to do before the installation", async () => {
+  test.skipIf(existsSync("/snap/k8s/current"))("explains what to do before the installation", async () => {
     await installPackage();
     const result = await execa(join(base, "bin/k8s"), ["status"], { reject: false });
     expect(result).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("Run 'sudo k8s install'") });

@@ -13,6 +13,7 @@ import {
 } from "../kube/kubeconfig.ts";
 import { type AuthorityName, authorityTable } from "../pki/authority-table.ts";
 import { type Authority, issueCertificate } from "../pki/certificate.ts";
+import { readFacts } from "../pki/certificate-facts.ts";
 import { type CertificateRow, certificateTable } from "../pki/certificate-table.ts";
 import { createCsr } from "../pki/csr.ts";
 import { generateKey, privateKeyPem, publicKeyOf, readPrivateKey } from "../pki/keys.ts";
@@ -21,7 +22,6 @@ import { altNames, noNames, readSans, type SubjectAltNames } from "../pki/name-e
 import type { PemPair, SuppliedPki } from "../pki/supplied.ts";
 import { unlessInvalid } from "../pki/unless-invalid.ts";
 import { withChain } from "../pki/with-chain.ts";
-import { readFacts } from "../pki/without-outdated.ts";
 import { readCertificates } from "../pki/x509.ts";
 import { nodeIdentityOf } from "./pki.ts";
 import type { LocalNode } from "./record.ts";

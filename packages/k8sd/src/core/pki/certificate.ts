@@ -16,7 +16,7 @@ import {
   unsignedInteger,
 } from "./asn1.ts";
 import { signatureAlgorithm, signWith, spkiOf } from "./keys.ts";
-import { expiryOf } from "./lifetimes.ts";
+import { backdateMs, expiryOf } from "./lifetimes.ts";
 import { distinguishedName, generalNames, type Subject, type SubjectAltNames } from "./name-encoding.ts";
 import { pemEncode } from "./pem.ts";
 import { extensionOid, findExtension, tbsFields } from "./x509.ts";
@@ -37,12 +37,6 @@ export interface CertificateTemplate {
   readonly lifetimeMs: number;
   readonly now: Date;
 }
-
-/**
- * Certificates start in the past, because the clocks of other nodes may be behind. Short ones start as long before their issue as they
- * end after it.
- */
-export const backdateMs = 3_600_000;
 
 /** No clock is outside. The end is the one that RFC 5280 (4.1.2.5) gives to certificates without an end. */
 const always: Validity = { from: new Date(0), until: new Date("9999-12-31T23:59:59Z") };

@@ -1,12 +1,12 @@
 import type { X509Certificate } from "node:crypto";
 import { type AuthorityName, authorityTable } from "./authority-table.ts";
 import { createAuthority, issueFrom, issuerOf } from "./certificate.ts";
+import { readFacts } from "./certificate-facts.ts";
 import { generateKey, privateKeyPem, publicKeyOf, readPrivateKey } from "./keys.ts";
 import { lifetimes } from "./lifetimes.ts";
 import { noNames } from "./name-encoding.ts";
 import { pemDecode, pemEncode } from "./pem.ts";
 import type { SuppliedPki } from "./supplied.ts";
-import { readFacts } from "./without-outdated.ts";
 import { readCertificates } from "./x509.ts";
 
 /** A server sends the chain in every handshake. */

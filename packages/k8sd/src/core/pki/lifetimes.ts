@@ -1,4 +1,5 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
+import type { CertificateFacts } from "./certificate-facts.ts";
 
 const dayMs = 86_400_000;
 
@@ -11,6 +12,27 @@ export const lifetimes = {
 
 /** The shortest lifetime that Kubernetes grants to a certificate signing request. */
 export const minLifetimeMs = 10 * 60_000;
+
+/**
+ * Certificates start in the past, because the clocks of other nodes may be behind. Short ones start as long before their issue as they
+ * end after it.
+ */
+export const backdateMs = 3_600_000;
+
+/** The time from the issue of a certificate to its end. */
+export function lifetimeOf({ notBefore, notAfter }: Pick<CertificateFacts, "notBefore" | "notAfter">): number {
+  const validMs = notAfter.getTime() - notBefore.getTime();
+  return Math.max(validMs - backdateMs, validMs / 2);
+}
+
+/**
+ * A certificate is due for renewal after half of its lifetime.
+ * @param spread from 0 to 1, for renewal up to a tenth of the lifetime earlier: nodes that were set up together then renew theirs
+ * at different times
+ */
+export function renewalTime(facts: Pick<CertificateFacts, "notBefore" | "notAfter">, spread = 0): Date {
+  return new Date(facts.notAfter.getTime() - lifetimeOf(facts) * (0.5 + 0.1 * spread));
+}
 
 /** When a new certificate expires: with its authority at the latest. Throws when that is too soon, or the clock wrong. */
 export function expiryOf(

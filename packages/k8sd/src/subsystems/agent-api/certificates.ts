@@ -1,6 +1,7 @@
 import { issuedRows, readPair } from "../../core/node/own-certificates.ts";
 import type { LocalNode } from "../../core/node/record.ts";
-import { readFacts, renewalTime } from "../../core/pki/without-outdated.ts";
+import { readFacts } from "../../core/pki/certificate-facts.ts";
+import { renewalTime } from "../../core/pki/lifetimes.ts";
 
 const dayMs = 86_400_000;
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

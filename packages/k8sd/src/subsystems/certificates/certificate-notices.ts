@@ -1,8 +1,8 @@
 import { errorReport } from "@k8sd/lib/app-error.ts";
 import type { Notice } from "../../core/node/notices.ts";
 import type { IssuedRow } from "../../core/node/own-certificates.ts";
+import type { CertificateFacts } from "../../core/pki/certificate-facts.ts";
 import { shownName } from "../../core/pki/certificate-table.ts";
-import type { CertificateFacts } from "../../core/pki/without-outdated.ts";
 
 export interface PresentCertificate {
   readonly row: IssuedRow;

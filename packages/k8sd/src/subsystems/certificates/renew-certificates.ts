@@ -22,12 +22,13 @@ import { nodeIdentityOf } from "../../core/node/pki.ts";
 import type { LocalNode, Self } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
+import { readFacts } from "../../core/pki/certificate-facts.ts";
 import type { CertificateRow } from "../../core/pki/certificate-table.ts";
 import { readPrivateKey } from "../../core/pki/keys.ts";
+import { lifetimeOf, renewalTime } from "../../core/pki/lifetimes.ts";
 import type { SubjectAltNames } from "../../core/pki/name-encoding.ts";
 import type { NodeIdentity } from "../../core/pki/node-identity.ts";
 import { matchesKey } from "../../core/pki/verify.ts";
-import { lifetimeOf, readFacts, renewalTime } from "../../core/pki/without-outdated.ts";
 import { readCertificates } from "../../core/pki/x509.ts";
 import { readClusterSecrets, shareCertificates } from "../../core/secrets/cluster-secrets.ts";
 import {

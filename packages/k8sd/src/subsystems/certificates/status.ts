@@ -7,9 +7,9 @@ import type { NodeContext } from "../../core/node/context.ts";
 import { certificateFile, type IssuedRow, issuedRows, readUsedPair } from "../../core/node/own-certificates.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import { authorityTable } from "../../core/pki/authority-table.ts";
+import { type CertificateFacts, readFacts } from "../../core/pki/certificate-facts.ts";
 import { certificateTable, shownName } from "../../core/pki/certificate-table.ts";
 import type { SuppliedPki } from "../../core/pki/supplied.ts";
-import { type CertificateFacts, readFacts } from "../../core/pki/without-outdated.ts";
 import { readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
 
 /** The authorities that clients know, in their order. The one of the datastore is not among them. */

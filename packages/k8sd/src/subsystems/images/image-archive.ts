@@ -80,7 +80,12 @@ async function decompressorOf(path: string) {
 function imagesIn(path: string, files: TarFiles): readonly string[] {
   const [docker, oci] = [files.get(dockerFile), files.get(ociFile)];
   if (docker === undefined && oci === undefined) {
-    throw refused(path, "it contains no image. 'docker save NAME' and 'ctr image export' write image archives");
+    const tools = "'docker save NAME' and 'ctr image export' write image archives";
+    const layout = "To pack an OCI layout, run 'tar -C DIRECTORY -cf FILE .'";
+    throw refused(
+      path,
+      `it contains no image: there is no ${ociFile} or ${dockerFile} at its top. ${tools}. ${layout}`,
+    );
   }
   // containerd reads the index when there are both.
   const names = oci === undefined ? dockerNames(path, docker ?? "") : ociNames(path, oci);

@@ -16,8 +16,8 @@ import { certificateFile, issuedRows, readPair, renewOwn } from "../../../../src
 import { completeNodePki, kubeconfigFiles } from "../../../../src/core/node/pki.ts";
 import type { LocalNode } from "../../../../src/core/node/record.ts";
 import { changeNode } from "../../../../src/core/node/spec.ts";
+import { readFacts } from "../../../../src/core/pki/certificate-facts.ts";
 import { certificateRow, type PairName } from "../../../../src/core/pki/certificate-table.ts";
-import { readFacts } from "../../../../src/core/pki/without-outdated.ts";
 import { readClusterSecrets, sealClusterSecrets } from "../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../src/core/secrets/seal.ts";
 import { type RenewalDeps, renewCertificates } from "../../../../src/subsystems/certificates/renew-certificates.ts";

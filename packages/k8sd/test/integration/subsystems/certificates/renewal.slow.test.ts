@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { ClusterStatus } from "@k8sd/api-types";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadNodeKey } from "../../../../src/core/node/key.ts";
-import { readFacts } from "../../../../src/core/pki/without-outdated.ts";
+import { readFacts } from "../../../../src/core/pki/certificate-facts.ts";
 import { changeClusterSecrets, readClusterSecrets } from "../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../src/core/secrets/seal.ts";
 import { call } from "../../core/http/fixtures.ts";

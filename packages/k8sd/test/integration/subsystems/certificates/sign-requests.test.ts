@@ -4,9 +4,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest
 import { createKubeClient, type KubeClient } from "../../../../src/core/kube/kube-client.ts";
 import { certificateSigningRequests, events } from "../../../../src/core/kube/resources.ts";
 import { completeNodePki } from "../../../../src/core/node/pki.ts";
+import { readFacts } from "../../../../src/core/pki/certificate-facts.ts";
 import { createCsr } from "../../../../src/core/pki/csr.ts";
 import { generateKey } from "../../../../src/core/pki/keys.ts";
-import { readFacts } from "../../../../src/core/pki/without-outdated.ts";
 import {
   changeClusterSecrets,
   readClusterSecrets,

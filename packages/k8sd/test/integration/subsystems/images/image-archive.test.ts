@@ -60,6 +60,7 @@ describe("refuses with the reason", () => {
     ["an empty file", Buffer.alloc(0), "it is empty"],
     ["a text", Buffer.from("hello\n".repeat(1000)), "it is not a tar archive"],
     ["the files of a container", writeTar([file("etc/passwd", "root")]), "it contains no image"],
+    ["a layout inside a directory", writeTar([file("web/index.json", "{}")]), "tar -C DIRECTORY"],
     ["an archive that ends early", whole.subarray(0, 1_000_000), "it ends early. Copy it again"],
     [
       "a compressed archive that ends early",

@@ -1,8 +1,7 @@
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { backdateMs } from "../../../../src/core/pki/certificate.ts";
 import { completePki } from "../../../../src/core/pki/create-missing-certificates.ts";
-import { lifetimes } from "../../../../src/core/pki/lifetimes.ts";
+import { backdateMs, lifetimes } from "../../../../src/core/pki/lifetimes.ts";
 import { nodeUid } from "../../../../src/core/pki/node-identity.ts";
 import { withoutOutdated } from "../../../../src/core/pki/without-outdated.ts";
 import { namesOf } from "../../../../src/core/pki/x509.ts";

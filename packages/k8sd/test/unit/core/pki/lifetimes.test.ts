@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import { selfSign } from "../../../../src/core/pki/certificate.ts";
+import { readFacts } from "../../../../src/core/pki/certificate-facts.ts";
 import { generateKey } from "../../../../src/core/pki/keys.ts";
+import { lifetimeOf, renewalTime } from "../../../../src/core/pki/lifetimes.ts";
 import { noNames } from "../../../../src/core/pki/name-encoding.ts";
-import { lifetimeOf, readFacts, renewalTime } from "../../../../src/core/pki/without-outdated.ts";
 
 const minute = 60_000;
 const now = new Date("2026-12-01T00:00:00Z");

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { fromDer, oid, oidOf, time, toDer } from "../../../../src/core/pki/asn1.ts";
-import { backdateMs } from "../../../../src/core/pki/certificate.ts";
+import { readFacts } from "../../../../src/core/pki/certificate-facts.ts";
 import { constantTimeEqual, fingerprint } from "../../../../src/core/pki/fingerprint.ts";
+import { backdateMs, renewalTime } from "../../../../src/core/pki/lifetimes.ts";
 import { readSans } from "../../../../src/core/pki/name-encoding.ts";
-import { readFacts, renewalTime } from "../../../../src/core/pki/without-outdated.ts";
 import { aNode, bootstrap, cluster } from "./support.ts";
 
 describe("readSans", () => {
