@@ -54,7 +54,9 @@ export async function runPageJob(host: Host): Promise<void> {
   const address = `${host.address}:${await kubectl(host, "get", ...service, "-o", "jsonpath={.spec.ports[0].nodePort}")}`;
   const curl = ["curl", "-fsS", "--noproxy", "*", "--max-time", "1", "--connect-to", `::${address}`, hostName];
   const { stdout } = await until(() => host.network.run(...curl).catch(() => undefined), {
-    ...{ what: "the page", timeoutMs: 180_000, everyMs: 250 },
+    what: "the page",
+    timeoutMs: 180_000,
+    everyMs: 250,
   }).catch(async (cause: unknown) => {
     throw new Error(`${hostName} does not answer at ${address}\n${await kubectl(host, "get", "pods", "-A")}`, {
       cause,

@@ -51,7 +51,8 @@ export function openApiDocument(): Json {
   };
 }
 
-function operationOf(name: string, { path, request, response, access, beforeInit, plain }: EndpointSpec): Json {
+function operationOf(name: string, spec: EndpointSpec): Json {
+  const { path, request, response, access, beforeInit, plain, strict } = spec;
   const answer = schemaOf(response, "output");
   const schema = plain === undefined ? envelope(answer, "sync") : answer;
   return {
@@ -65,7 +66,7 @@ function operationOf(name: string, { path, request, response, access, beforeInit
       : {
           requestBody: {
             required: true,
-            content: { "application/json": { schema: bodyOf(request) } },
+            content: { "application/json": { schema: bodyOf(request, strict) } },
           },
         }),
     responses: {
@@ -102,9 +103,17 @@ function schemaOf(schema: z.ZodType, io: "input" | "output"): Json {
 }
 
 /** As in Go, a body of null means {}. */
-function bodyOf(request: z.ZodType): unknown {
-  const schema = withNull(schemaOf(request, "input"));
+function bodyOf(request: z.ZodType, strict: boolean): unknown {
+  const closed = schemaOf(request, "input");
+  const schema = withNull(strict ? closed : withUnknownKeys(closed));
   return request.safeParse({}).success ? orNull(schema) : schema;
+}
+
+/** An endpoint that is not strict ignores unknown keys at any depth. */
+function withUnknownKeys(schema: Json): Json {
+  return JSON.parse(JSON.stringify(schema), (key, value: unknown) =>
+    key === "additionalProperties" && value === false ? undefined : value,
+  ) as Json;
 }
 
 /** In a request, null means that an optional key is absent. */

@@ -37,6 +37,12 @@ describe("the OpenAPI document", () => {
     expect(typeOf("/1.0/k8sd/members/addresses", "post")).toBe("object");
   });
 
+  test("forbids unknown keys only where the endpoint rejects them", () => {
+    const bodyAt = (path: string) => document.paths[path]?.post?.requestBody?.content["application/json"]?.schema;
+    expect(bodyAt("/1.0/k8sd/cluster/tokens")).toHaveProperty("additionalProperties", false);
+    expect(bodyAt("/1.0/kubernetes/auth/tokens")).not.toHaveProperty("additionalProperties");
+  });
+
   test("knows that webhooks refuse in the form of their answer", () => {
     const { responses } = document.paths["/1.0/kubernetes/auth/webhook"]?.post ?? {};
     const answer = responses?.["200"]?.content?.["application/json"]?.schema;

@@ -27,10 +27,11 @@ test("all answers are as the OpenAPI document says", { timeout: 3_600_000 }, asy
   await writeFile(node.paths.nodeToken, "node");
   await node.call("POST", endpoints.setCapiAuthToken.path, { token: "capi" });
   await using gate = await openGate(node);
+  // One worker, because Python 3.11 fails when several threads parse source code.
   const argv = [
     ...["run", `${gate.url}/1.0/openapi.json`, "--url", gate.url, "--checks", checks.join(",")],
     ...["--phases", "coverage,fuzzing", "--max-examples", examples, "--seed", "1", "--no-shrink"],
-    ...["--continue-on-failure", "--suppress-health-check", "all", "--request-timeout", "120", "--workers", "4"],
+    ...["--continue-on-failure", "--suppress-health-check", "all", "--request-timeout", "120"],
     ...["-H", "capi-auth-token: capi", "-H", "node-token: node"],
     ...others.flatMap((name) => ["--exclude-operation-id", name]),
   ];

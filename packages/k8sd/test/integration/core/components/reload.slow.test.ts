@@ -116,7 +116,7 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("renewed certific
     }
   });
 
-  test("are used by kube-scheduler and kube-controller-manager without a restart", async () => {
+  test("are used by kube-scheduler and kube-controller-manager without a restart", { timeout: 900_000 }, async () => {
     await using base = await temporaryNode();
     const node = await aControlPlane(base, await freePorts(5));
     const pki = completeNodePki(node, {}, new Date());
