@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { stage } from "../stage.ts";
+import { ensureComponents } from "../../packaging/upstream/ensure-components.ts";
+import { allImages, stage } from "../stage.ts";
 import { runChecks } from "./checks.ts";
 import { phase } from "./phase.ts";
 import { slowestFiles } from "./report.ts";
@@ -14,6 +15,10 @@ async function runGate(): Promise<Result> {
   const checked = await runChecks();
   if (checked.failures.length > 0) return checked;
   const env = { ...(await stagedEnvironment()), K8SD_FAULTS: "main" };
+  // The first build of the shared cluster's images would exceed a test's timeout, and slow down the tests beside it.
+  await phase("Images of the features", () =>
+    ensureComponents({ testHosts: true, images: allImages, report: console.error }),
+  );
   const run = (options: VitestRun) => runTests({ ...options, args: ["--exclude", `**/*${slowSuffix}`], env });
   const outcomes = [
     await run({ tiers: [tiers.unit] }),

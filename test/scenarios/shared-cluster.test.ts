@@ -9,7 +9,8 @@ if (reason !== undefined) console.log(`skipped: ${reason}`);
 /** Runs the tests of all SUBSYSTEM/NAME.shared.ts on one cluster. `-t features/dns` selects a file. */
 describe.skipIf(reason !== undefined)("shared cluster", () => {
   const stack = new AsyncDisposableStack();
-  beforeAll(() => startSharedCluster(stack));
+  // Outside `npm test`, the first start builds the images of the features.
+  beforeAll(() => startSharedCluster(stack), 3_600_000);
   afterEach(({ task }) => {
     if (task.result?.state === "fail") for (const host of Object.values(sharedCluster())) host.markFailed();
   });
