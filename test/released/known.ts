@@ -2,8 +2,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 
-/** Absolute path of a file that the released commit wrote. */
-export const releasedFile = (name: string): string => join(import.meta.dirname, "41d8484", name);
+/** The released commits, each with a folder of files that it wrote. */
+export const releases = ["41d8484", "e00997b8"] as const;
+export type Release = (typeof releases)[number];
+
+export const releasedFile = (release: Release, name: string): string => join(import.meta.dirname, release, name);
 
 /** Facts about a released node that are not on its disk. A worker has no tokens. */
 export interface Known {
@@ -16,9 +19,11 @@ export interface Known {
   readonly answers: Readonly<Record<string, unknown>>;
 }
 
-export async function knownOf(name: string): Promise<Known> {
-  const known = (JSON.parse(await readFile(releasedFile("known.json"), "utf8")) as Record<string, Known>)[name];
-  if (known === undefined) throw new Error(`there is no released node ${name}`);
+export async function knownOf(release: Release, name: string): Promise<Known> {
+  const known = (JSON.parse(await readFile(releasedFile(release, "known.json"), "utf8")) as Record<string, Known>)[
+    name
+  ];
+  if (known === undefined) throw new Error(`${release} has no node ${name}`);
   return known;
 }
 
@@ -37,7 +42,8 @@ export async function expectSameAnswers(
       const { error, metadata } = await ask(path);
       return { path, error, metadata };
     };
-    await expect.poll(look).toEqual({ path, error: "", metadata: lasting(answer) });
+    // A feature counts as enabled once its images are imported again and its Pods run.
+    await expect.poll(look, { timeout: 240_000 }).toEqual({ path, error: "", metadata: lasting(answer) });
   }
 }
 

@@ -1,19 +1,28 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { expectAgreement } from "../../expect-agreement.ts";
-import { becomesReady, kubectl } from "../../expect-node.ts";
+import { becomesReady, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../node.ts";
-import { type Known, knownOf } from "../../released/known.ts";
+import { type Known, knownOf, releases } from "../../released/known.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
+import { apply, webServer } from "../features/visitor.ts";
+import { ledgerSet } from "../features/workloads.ts";
 import { joins } from "../membership/join/nodes.ts";
 import { expectSameNode, openNode } from "./open.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
-describe.skipIf(reason !== undefined)("a cluster of k8sd 0.1, after an upgrade", () => {
+async function expectImportedImage(host: Host): Promise<void> {
+  const ctr = ["/snap/k8s/current/bin/ctr", "-a", "/run/containerd/containerd.sock", "-n", "k8s.io"] as const;
+  const images = async () => (await host.run(...ctr, "image", "list", "--quiet")).stdout;
+  await expect.poll(images, { interval: 1_000 }).toContain("localhost/released/kept:1\n");
+}
+
+describe.skipIf(reason !== undefined).for(releases)("a cluster of %s, after an upgrade", (release) => {
+  const hasFeatures = release === "e00997b8";
   let staged: Staged;
   let network: Network;
   let n1: Host;
@@ -21,12 +30,14 @@ describe.skipIf(reason !== undefined)("a cluster of k8sd 0.1, after an upgrade",
   let known: Known;
 
   beforeAll(async () => {
-    staged = await stagedForTests();
+    staged = await stagedForTests({
+      images: hasFeatures ? ["coredns", "metrics-server", "local-path-provisioner", "busybox"] : [],
+    });
     network = await createNodeNetwork(staged);
-    known = await knownOf("control-plane-sqlite");
+    known = await knownOf(release, "control-plane-sqlite");
     [n1, w1] = await Promise.all([
-      openNode("control-plane-sqlite", { name: "n1", staged, network }),
-      openNode("worker", { name: "w1", staged, network }),
+      openNode(release, "control-plane-sqlite", { name: "n1", staged, network }),
+      openNode(release, "worker", { name: "w1", staged, network }),
     ]);
     await Promise.all([n1, w1].map((host) => becomesReady(host, "180s")));
   });
@@ -38,7 +49,7 @@ describe.skipIf(reason !== undefined)("a cluster of k8sd 0.1, after an upgrade",
   test("keeps its members, configuration, tokens and operations", async () => {
     await expectAgreement([n1, w1]);
     await expectSameNode(n1, known);
-    await expectSameNode(w1, await knownOf("worker"));
+    await expectSameNode(w1, await knownOf(release, "worker"));
   });
 
   test("keeps its Kubernetes objects", async () => {
@@ -59,9 +70,22 @@ describe.skipIf(reason !== undefined)("a cluster of k8sd 0.1, after an upgrade",
     }
   });
 
-  test("accepts a worker with an earlier token", async () => {
+  if (hasFeatures) {
+    test("runs a Pod with its local storage and DNS", async () => {
+      await apply(n1, [...webServer, ledgerSet()]);
+      const inPod = async (...argv: string[]) => (await k8s(n1, ["kubectl", "exec", "ledger-0", "--", ...argv])).stdout;
+      const within = { timeout: 240_000, interval: 2_000 };
+      await expect.poll(() => inPod("cat", "/data/names"), within).toBe("ledger-0\n");
+      await expect
+        .poll(() => inPod("nslookup", "kubernetes.default.svc.released.example"), within)
+        .toContain("10.43.0.1\n");
+    });
+  }
+
+  test("accepts a worker with an earlier token, and gives it the imported images", async () => {
     await using w2 = await createNode({ name: "w2", staged, network, flags: [] });
     await joins(w2, "w2", known.joinToken);
     await expectAgreement([n1, w1, w2]);
+    if (hasFeatures) for (const host of [n1, w1, w2]) await expectImportedImage(host);
   });
 });

@@ -3,13 +3,14 @@ import { join } from "node:path";
 import { exec } from "../../hosts/exec.ts";
 import type { Host } from "../../hosts/types.ts";
 import { callDaemon, createNode, type NodeOptions, waitForDaemon } from "../../node.ts";
-import { expectSameAnswers, type Known, knownOf, releasedFile } from "../../released/known.ts";
+import { expectSameAnswers, type Known, knownOf, type Release, releasedFile } from "../../released/known.ts";
+import { etcdctl } from "../recovery/three.ts";
 
 const snapCommon = "var/snap/k8s/common";
 
 /** Starts a host with the disk of a released node and the current programs, like an upgrade while the node is off. */
-export async function openNode(kind: string, options: Omit<NodeOptions, "address">): Promise<Host> {
-  return open(kind, options, async (host) => {
+export async function openNode(release: Release, kind: string, options: Omit<NodeOptions, "address">): Promise<Host> {
+  return open(release, kind, options, async (host) => {
     await host.boot();
     await waitForDaemon(host);
   });
@@ -20,11 +21,12 @@ export async function openNode(kind: string, options: Omit<NodeOptions, "address
  * @param edit changes the disk before the services start
  */
 export async function openServices(
+  release: Release,
   kind: string,
   options: Omit<NodeOptions, "address">,
   edit: (host: Host) => Promise<void>,
 ): Promise<Host> {
-  return open(kind, options, async (host) => {
+  return open(release, kind, options, async (host) => {
     await rm(join(host.root, "etc/systemd/system/multi-user.target.wants/k8sd.service"));
     // The released run-service does not record the arguments of services. This file prevents the current one from doing so.
     await host.writeFile(startedArgs, "");
@@ -43,18 +45,19 @@ export async function startDaemon(host: Host): Promise<void> {
 }
 
 async function open(
+  release: Release,
   kind: string,
   options: Omit<NodeOptions, "address">,
   start: (host: Host) => Promise<void>,
 ): Promise<Host> {
-  const { address } = await knownOf(kind);
+  const { address } = await knownOf(release, kind);
   const host = await createNode({ ...options, address });
   try {
     await host.powerOff();
     for (const path of ["args", "lock", "var"]) {
       await rm(join(host.root, snapCommon, path), { recursive: true, force: true });
     }
-    await exec("tar", ["-xzf", releasedFile(`${kind}.tar.gz`), "--numeric-owner", "-C", host.root]);
+    await exec("tar", ["-xzf", releasedFile(release, `${kind}.tar.gz`), "--numeric-owner", "-C", host.root]);
     await start(host);
     return host;
   } catch (error) {
@@ -65,3 +68,6 @@ async function open(
 
 export const expectSameNode = (host: Host, known: Known): Promise<void> =>
   expectSameAnswers(known, (path) => callDaemon(host, "GET", path));
+
+/** Reads the key that the released node stored below the prefix of kube-apiserver. */
+export const keptKey = (host: Host) => etcdctl(host, "get", "/registry/released/kept", "--print-value-only");

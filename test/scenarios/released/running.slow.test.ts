@@ -16,6 +16,7 @@ import { expectSameNode, openServices, startDaemon } from "./open.ts";
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
+const release = "41d8484";
 const within = { timeout: 120_000, interval: 500 };
 const containerdConfig = "/etc/containerd/config.toml";
 
@@ -58,8 +59,8 @@ describe.skipIf(reason !== undefined)("an upgrade of the daemon in a running clu
     const staged = await stagedForTests();
     network = await createNodeNetwork(staged);
     [n1, w1] = await Promise.all([
-      openServices("control-plane-sqlite", { name: "n1", staged, network }, editByHand),
-      openServices("worker", { name: "w1", staged, network }, editByHand),
+      openServices(release, "control-plane-sqlite", { name: "n1", staged, network }, editByHand),
+      openServices(release, "worker", { name: "w1", staged, network }, editByHand),
     ]);
     await each((host) => host.run("sh", "-ec", prepareForPods));
     const isUp = async () => (await k8s(n1, ["kubectl", "get", "--raw=/readyz"])).exitCode === 0;
@@ -105,8 +106,8 @@ describe.skipIf(reason !== undefined)("an upgrade of the daemon in a running clu
   });
 
   test("keeps members, tokens and configuration", async () => {
-    await expectSameNode(n1, await knownOf("control-plane-sqlite"));
-    await expectSameNode(w1, await knownOf("worker"));
+    await expectSameNode(n1, await knownOf(release, "control-plane-sqlite"));
+    await expectSameNode(w1, await knownOf(release, "worker"));
   });
 
   test("applies a new configuration", async () => {

@@ -1,17 +1,17 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { expectSameAnswers, type Known, knownOf, releasedFile } from "../../../../../test/released/known.ts";
+import { expectSameAnswers, type Known, knownOf, releasedFile, releases } from "../../../../../test/released/known.ts";
 import { decodeJoinToken, encodeJoinToken } from "../../../src/core/ledger/join-token.ts";
 import { createNode, joinCluster, membersOf, type TestNode } from "../subsystems/membership/join/nodes.ts";
 import { unpackControlPlane } from "./disk.ts";
 
-describe("a control plane of k8sd 0.1", () => {
+describe.for(releases)("a control plane of %s", (release) => {
   let node: TestNode;
   let known: Known;
   beforeAll(async () => {
-    node = await createNode("n1", unpackControlPlane);
-    const text = JSON.stringify(await knownOf("control-plane-loopback"));
+    node = await createNode("n1", (paths, address) => unpackControlPlane(release, paths, address));
+    const text = JSON.stringify(await knownOf(release, "control-plane-loopback"));
     known = JSON.parse(text.replaceAll("127.0.0.1:6400", node.address));
   });
   afterAll(() => node?.[Symbol.asyncDispose]());
@@ -40,11 +40,11 @@ describe("a control plane of k8sd 0.1", () => {
   });
 });
 
-describe("a snapshot of k8sd 0.1", () => {
+describe.for(releases)("a snapshot of %s", (release) => {
   test("can be restored with its key on a machine without a cluster", async () => {
     await using node = await createNode("n1");
-    const key = await readFile(releasedFile("snapshot.key"), "utf8");
-    const request = { path: releasedFile("snapshot"), key, name: "n1", address: node.address };
+    const key = await readFile(releasedFile(release, "snapshot.key"), "utf8");
+    const request = { path: releasedFile(release, "snapshot"), key, name: "n1", address: node.address };
     const { json } = await node.call("POST", "/1.0/k8sd/snapshots/restore/plan", request);
     expect(json).toMatchObject({ error: "", metadata: { mode: "new", engine: "sqlite", kept: ["w1"] } });
   });

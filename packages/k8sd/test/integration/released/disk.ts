@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import Database from "better-sqlite3";
 import { stringify } from "yaml";
-import { releasedFile } from "../../../../../test/released/known.ts";
+import { type Release, releasedFile } from "../../../../../test/released/known.ts";
 import type { Paths } from "../../../src/core/host/paths.ts";
 import { freePort } from "../subsystems/membership/join/nodes.ts";
 
@@ -13,9 +13,9 @@ import { freePort } from "../subsystems/membership/join/nodes.ts";
  * Unpacks the disk of a released control plane below the root of a test's node, and replaces its directories, ports and
  * hostname by those of the test.
  */
-export async function unpackControlPlane(paths: Paths, address: string): Promise<void> {
+export async function unpackControlPlane(release: Release, paths: Paths, address: string): Promise<void> {
   const { root, snap, snapCommon } = paths;
-  await promisify(execFile)("tar", ["-xzf", releasedFile("control-plane-loopback.tar.gz"), "-C", root]);
+  await promisify(execFile)("tar", ["-xzf", releasedFile(release, "control-plane-loopback.tar.gz"), "-C", root]);
   await rename(join(root, "var/snap/k8s/common"), snapCommon);
   const port = String(await freePort());
 

@@ -65,9 +65,14 @@ async function call(host: Host, method: string, path: string, body?: unknown): P
   return metadata;
 }
 
-export async function ask(host: Host, role: keyof typeof questions): Promise<Known["answers"]> {
+/** @param more paths below /1.0/k8sd that not every release has */
+export async function ask(
+  host: Host,
+  role: keyof typeof questions,
+  more: readonly string[] = [],
+): Promise<Known["answers"]> {
   const answers: Record<string, unknown> = {};
-  for (const question of questions[role]) {
+  for (const question of [...questions[role], ...more]) {
     const path = `/1.0/k8sd/${question}`;
     answers[path] = await call(host, "GET", path);
   }
@@ -127,7 +132,7 @@ export async function saveSnapshots(host: Host, folder: string): Promise<void> {
   const credentials = `aws_access_key_id=${accessKeyId}\naws_secret_access_key=${secretAccessKey}\n`;
   await k8s(host, ["snapshot", "store", ...store], credentials);
   await k8s(host, ["snapshot", "schedule", "--every", "720h", "--keep", "3"]);
-  await until(async () => (await k8s(host, ["snapshot", "schedule"])).includes("The last one is of"));
+  await until(async () => /The last (one is of|snapshot was saved)/.test(await k8s(host, ["snapshot", "schedule"])));
   await k8s(host, ["snapshot", "save", "--directory", folder]);
 }
 

@@ -4,33 +4,19 @@ import { describe, expect, test } from "vitest";
 import { limitedUser, startPostgres } from "../../../packages/datastore/test/proofs/support/postgres.ts";
 import { becomesReady, bootstrap, k8s } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
-import type { Host } from "../../hosts/types.ts";
 import { callDaemon, createNode, createNodeNetwork } from "../../node.ts";
-import { knownOf, releasedFile } from "../../released/known.ts";
+import { knownOf, releasedFile, releases } from "../../released/known.ts";
 import { stagedForTests } from "../../stage.ts";
 import { members } from "../membership/join/nodes.ts";
-import { epochOf, etcdctl } from "../recovery/three.ts";
-import { expectSameNode, openNode } from "./open.ts";
+import { epochOf } from "../recovery/three.ts";
+import { expectSameNode, keptKey, openNode } from "./open.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
 const agentOnly = ["--agent-only"];
-const keptKey = (host: Host) => etcdctl(host, "get", "/registry/released/kept", "--print-value-only");
 
-describe.skipIf(reason !== undefined)("a control plane of k8sd 0.1, after an upgrade", () => {
-  test("opens managed etcd", async () => {
-    const staged = await stagedForTests();
-    await using network = await createNodeNetwork(staged);
-    await using host = await openNode("control-plane-etcd", { name: "n1", staged, network, flags: agentOnly });
-    await becomesReady(host);
-    await expectSameNode(host, await knownOf("control-plane-etcd"));
-    expect(await keptKey(host)).toBe("yes");
-    const args = await host.readFile("/var/snap/k8s/common/args/etcd");
-    expect(args).toContain('# kept by hand\n--max-wals="7"\n');
-    expect(args).toMatch(/^--max-snapshots="?7"?$/m);
-  });
-
+describe.skipIf(reason !== undefined).for(releases)("a control plane of %s, after an upgrade", (release) => {
   test("opens its PostgreSQL database", async () => {
     const staged = await stagedForTests();
     await using server = await startPostgres();
@@ -38,20 +24,25 @@ describe.skipIf(reason !== undefined)("a control plane of k8sd 0.1, after an upg
       `postgres://k8s@localhost/${database}?host=${encodeURIComponent(server.folder)}`;
     await server.run(admin("postgres"), `CREATE ROLE ${limitedUser} LOGIN PASSWORD 'throwaway'`);
     await server.run(admin("postgres"), `CREATE DATABASE kept OWNER ${limitedUser}`);
-    await server.run(admin("kept"), await readFile(releasedFile("control-plane-postgres.sql"), "utf8"));
+    await server.run(admin("kept"), await readFile(releasedFile(release, "control-plane-postgres.sql"), "utf8"));
     await using network = await createNodeNetwork(staged);
     const binds = [{ from: server.folder, to: "/theirs" }];
     const options = { name: "n1", staged, network, binds, flags: agentOnly };
-    await using host = await openNode("control-plane-postgres", options);
+    await using host = await openNode(release, "control-plane-postgres", options);
     await becomesReady(host);
-    await expectSameNode(host, await knownOf("control-plane-postgres"));
+    await expectSameNode(host, await knownOf(release, "control-plane-postgres"));
     expect(await keptKey(host)).toBe("yes");
   });
 
   test("undoes a bootstrap that a power failure interrupted, and can repeat it", async () => {
     const staged = await stagedForTests();
     await using network = await createNodeNetwork(staged);
-    await using host = await openNode("control-plane-bootstrapping", { name: "n1", staged, network, flags: agentOnly });
+    await using host = await openNode(release, "control-plane-bootstrapping", {
+      name: "n1",
+      staged,
+      network,
+      flags: agentOnly,
+    });
     const states = async () => {
       const { metadata } = await callDaemon(host, "GET", "/1.0/k8sd/operations");
       return (metadata as { operations: { state: string }[] }).operations.map(({ state }) => state);
@@ -62,12 +53,13 @@ describe.skipIf(reason !== undefined)("a control plane of k8sd 0.1, after an upg
   });
 });
 
-describe.skipIf(reason !== undefined)("a snapshot of k8sd 0.1", () => {
+describe.skipIf(reason !== undefined).for(releases)("a snapshot of %s", (release) => {
   test.for(["sqlite", "etcd"])("restores to %s on a machine without a cluster", async (engine) => {
     const staged = await stagedForTests();
     await using network = await createNodeNetwork(staged);
     await using host = await createNode({ name: "n1", staged, network, flags: agentOnly });
-    for (const name of ["snapshot", "snapshot.key"]) await copyFile(releasedFile(name), join(host.root, "root", name));
+    for (const name of ["snapshot", "snapshot.key"])
+      await copyFile(releasedFile(release, name), join(host.root, "root", name));
     const flags = ["--key-file", "/root/snapshot.key", "--engine", engine, "--yes"];
     const { exitCode, stderr } = await k8s(host, ["snapshot", "restore", "/root/snapshot", ...flags]);
     expect(exitCode, stderr).toBe(0);

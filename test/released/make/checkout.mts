@@ -1,5 +1,6 @@
+import { execFileSync } from "node:child_process";
 import type { KeyObject } from "node:crypto";
-import { resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 
 interface Result {
@@ -50,13 +51,31 @@ interface FaultPoints {
   reached(step: number, moment: "in-run"): Promise<void>;
 }
 
+/** The modules that the released commits have in different places. */
+const layouts = {
+  "41d8484": { postgres: "test/datastore/support/postgres.ts", secrets: "packages/k8sd/src/cluster" },
+  e00997b8: { postgres: "packages/datastore/test/proofs/support/postgres.ts", secrets: "packages/k8sd/src/secrets" },
+};
+
+const head = execFileSync("git", ["rev-parse", "HEAD"], { encoding: "utf8" });
+const [, layout] = Object.entries(layouts).find(([commit]) => head.startsWith(commit)) ?? [];
+/** The folder of the running make.mts, which is named after its commit. */
+export const out = dirname(process.argv[1] ?? "");
+if (layout === undefined || !head.startsWith(basename(out))) {
+  throw new Error(
+    `cannot make the files: the working directory is not a checkout of ${basename(out)}. See its README.md.`,
+  );
+}
+
 /**
  * Loads modules of the released commit from its checkout, which is the working directory. Their types are repeated here, so
  * that changes in this tree do not matter.
  */
-const load = async <T,>(path: string): Promise<T> => (await import(pathToFileURL(resolve(path)).href)) as T;
+export const load = async <T,>(path: string): Promise<T> => (await import(pathToFileURL(resolve(path)).href)) as T;
 
-export const { stagedForTests } = await load<{ stagedForTests(): Promise<Staged> }>("test/stage.ts");
+export const { stagedForTests } = await load<{
+  stagedForTests(options?: { images: readonly string[] }): Promise<Staged>;
+}>("test/stage.ts");
 export const { createNode, createNodeNetwork, callDaemon } = await load<{
   createNode(options: NodeOptions): Promise<Host>;
   createNodeNetwork(staged: Staged): Promise<Network>;
@@ -69,14 +88,14 @@ export const { createFaultPoints, faultEnvironment } = await load<{
 export const { startPostgres, limitedUser } = await load<{
   startPostgres(): Promise<Postgres>;
   readonly limitedUser: string;
-}>("test/datastore/support/postgres.ts");
+}>(layout.postgres);
 
 const { createSealFile } = await load<{ createSealFile(path: string): () => Promise<unknown> }>(
-  "packages/k8sd/src/cluster/seal.ts",
+  `${layout.secrets}/seal.ts`,
 );
 const { readClusterSecrets } = await load<{
   readClusterSecrets(paths: { readonly clusterSecrets: string }, seal: unknown): Promise<Record<string, string>>;
-}>("packages/k8sd/src/cluster/cluster-secrets.ts");
+}>(`${layout.secrets}/cluster-secrets.ts`);
 
 /** @param state directory of a control plane's daemon @returns PEM texts by the names of the bootstrap configuration */
 export async function openClusterSecrets(state: string): Promise<Record<string, string>> {
