@@ -80,9 +80,12 @@ describe.skipIf(reason !== undefined)("an upgrade of the daemon in a running clu
   test("restarts only the services with new files and flags, and no Pod", async () => {
     await expect.poll(() => each(updates), within).toEqual([["done"], ["done"]]);
     expect(await changed()).toEqual([
-      ["containerd", "kubelet", "kube-proxy"],
+      ["containerd", "kube-controller-manager", "kubelet", "kube-proxy"],
       ["containerd", "kubelet", "kube-proxy"],
     ]);
+    expect(await argumentsOf(n1, "kube-controller-manager")).toContain(
+      '--authentication-tolerate-lookup-failure="true"',
+    );
     for (const host of [n1, w1]) {
       const args = await argumentsOf(host, "kubelet");
       expect(args).toContain('--cluster-dns="10.43.0.10"\n--cluster-domain="released.example"\n');
@@ -100,8 +103,10 @@ describe.skipIf(reason !== undefined)("an upgrade of the daemon in a running clu
     for (const host of [n1, w1]) {
       expect(await argumentsOf(host, "kube-proxy")).toContain("--profiling=true\n");
       expect(await host.readFile(containerdConfig)).toContain("# kept by hand\n");
-      const told = await statusText(host);
-      expect(told).toContain(`changed by hand and kept: ${containerdConfig}, --profiling of kube-proxy`);
+      // k8sd reports them in its next pass after the update.
+      await expect
+        .poll(() => statusText(host), within)
+        .toContain(`changed by hand and kept: ${containerdConfig}, --profiling of kube-proxy`);
     }
   });
 
