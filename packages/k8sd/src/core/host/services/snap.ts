@@ -110,6 +110,8 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
       deadlineMs: queryMs,
       signal,
     });
+    // A unit that systemd had to kill stays "failed". Exit code 1 means that systemd has already unloaded the unit.
+    await deps.run(["systemctl", "reset-failed", unitName(name)], { signal, timeoutMs: queryMs, okExitCodes: [1] });
   }
 
   function statusOf(found: Listed | undefined): ServiceStatus {

@@ -16,7 +16,7 @@ echo "$*" >>calls
 for last; do :; done
 service=\${last#k8s_two.}
 case $1 in
-  stop) echo disabled inactive >$service ;;
+  stop) if [ -e killed ]; then echo disabled failed; else echo disabled inactive; fi >$service ;;
   start) if [ -e slow ]; then (sleep 1; echo enabled active >$service) >&- 2>&- & echo "error: start command is taking too long" >&2; exit 1; fi
     echo enabled active >$service ;;
   restart) if [ -e broken ]; then echo "error: cannot perform the following tasks: start failed" >&2; exit 1; fi ;;
@@ -25,6 +25,7 @@ esac
 
 const systemctl = (directory: string): string => `#!/bin/sh
 cd ${directory}
+if [ "$1" = reset-failed ]; then sed -i s/failed/inactive/ "$(basename "\${2#snap.k8s_two.}" .service)"; exit; fi
 shift 2
 for unit; do
   service=\${unit#snap.k8s_two.}
@@ -80,6 +81,13 @@ test("starts, restarts and stops services of the snap's instance, each only when
     "restart k8s_two.kubelet",
     "stop --disable k8s_two.kubelet",
   ]);
+});
+
+test("a service that systemd killed during its stop leaves no failed unit", async () => {
+  await services.start("kubelet", signal);
+  await writeFile(join(host.root, "killed"), "");
+  await services.stop("kubelet", signal);
+  expect(await readFile(join(host.root, "kubelet"), "utf8")).toBe("disabled inactive\n");
 });
 
 test("a restart enables a stopped service", async () => {
