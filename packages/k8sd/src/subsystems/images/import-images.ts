@@ -70,6 +70,7 @@ export async function importImages(
   // A person may delete another archive only to save space.
   const removed = [...imported.keys()].filter((name) => isShared(name) && !archives.includes(name));
   if (archives.length + removed.length === 0) return;
+  const socket = await versionOf(paths.containerd.socket);
   const pass = { paths, imported, containerd: await openContainerdImages(machine, signal) };
   for (const name of removed) await forgetArchive(pass, name);
   const problems: string[] = [];
@@ -82,7 +83,9 @@ export async function importImages(
       log.info({ archive: name }, "Imported images");
     } catch (error) {
       signal.throwIfAborted();
-      failed.set(name, { ...version, at: Date.now(), reason: errorText(error) });
+      // A restart of containerd replaces its socket. The archive is not at fault then, so the next pass tries it again.
+      const hasRestarted = (await versionOf(paths.containerd.socket)).modified !== socket.modified;
+      if (!hasRestarted) failed.set(name, { ...version, at: Date.now(), reason: errorText(error) });
       problems.push(`${name}: ${errorText(error)}`);
     }
   }

@@ -1,5 +1,5 @@
-import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { Run } from "../../../../src/core/host/run.ts";
 import { importImages } from "../../../../src/subsystems/images/import-images.ts";
@@ -71,6 +71,24 @@ test("images of the whole cluster also get the names by which kubelet finds a di
   await importImages({ paths, run }, log, signal);
   const exact = "registry.test:5000/web@sha256:0a";
   expect(tagged).toEqual([["tag", "--local", "--force", "registry.test:5000/web:1", exact]]);
+});
+
+test("an import that a restart of containerd interrupted is repeated in the next pass", async () => {
+  await using node = await temporaryNode();
+  const { paths } = node.spec();
+  const { socket } = paths.containerd;
+  for (const directory of [paths.images, dirname(socket)]) await mkdir(directory, { recursive: true });
+  for (const file of [join(paths.images, "a.tar"), socket]) await writeFile(file, "");
+  const ctr = fakeCtr();
+  const stopping: Run = async (argv, options) => {
+    if (!argv.includes("import")) return ctr.run(argv, options);
+    await rm(socket);
+    throw new Error("connection reset");
+  };
+  const failed = new Map();
+  await expect(importImages({ paths, run: stopping }, log, signal, failed)).rejects.toThrow("a.tar: connection reset");
+  await importImages({ paths, run: ctr.run }, log, signal, failed);
+  expect(ctr.imports).toHaveLength(1);
 });
 
 test("a damaged archive is named, does not hold up the others, and is tried again after ten minutes or a change", async () => {
