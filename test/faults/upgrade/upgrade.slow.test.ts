@@ -30,8 +30,12 @@ describe.skipIf(reason !== undefined)("the beginning of an upgrade", () => {
     snap = staged.snap;
     network = await createNodeNetwork(staged);
     host = await createReleaseHost({
-      ...{ name: "n1", staged, network, version: "0.1.1" },
-      ...{ flags: ["--agent-only"], env: faultEnvironment },
+      name: "n1",
+      staged,
+      network,
+      version: "0.1.1",
+      flags: ["--agent-only"],
+      env: faultEnvironment,
     });
     await bootstrap(host);
     await becomesReady(host);
@@ -54,7 +58,9 @@ describe.skipIf(reason !== undefined)("the beginning of an upgrade", () => {
     await expect.poll(async () => (await k8s(host, ["upgrade", "plan"])).exitCode, { timeout: 120_000 }).toBe(0);
     const before = await snapshots();
     await interrupted({
-      ...{ host, points: createFaultPoints(host), step },
+      host,
+      points: createFaultPoints(host),
+      step,
       run: () => k8s(host, ["upgrade", "apply"], { timeoutMs: 600_000 }),
       fault: () => hit(host, victim),
     });

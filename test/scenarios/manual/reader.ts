@@ -47,7 +47,8 @@ export async function type(
     `${printed} ${option}`,
   );
   const { exitCode, stdout } = await host.tryRun(["script", "-qec", `cd /root; ${typed.trim()}`, "/dev/null"], {
-    ...{ stdin: "y\ny\n", timeoutMs: 500_000 },
+    stdin: "y\ny\n",
+    timeoutMs: 500_000,
     env: { TERM: "xterm" },
   });
   if (process.env.K8SD_TRANSCRIPT) console.log(`\n${host.name}# ${typed}\n${stdout}(${exitCode})`);

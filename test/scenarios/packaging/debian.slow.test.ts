@@ -32,7 +32,10 @@ describe.skipIf(reason !== undefined)("the Debian package", () => {
     const staged = await stagedForTests();
     out = await mkdtemp(join(tmpdir(), "k8sd-debian-"));
     const file = await packageRelease({
-      ...{ out, format: "deb", images: staged.images, compression: 0 },
+      out,
+      format: "deb",
+      images: staged.images,
+      compression: 0,
       report: console.error,
     });
     first = join(packages, basename(file));

@@ -40,7 +40,9 @@ export async function prepareSnapd(tree: string): Promise<SnapdFiles> {
     await runSnapd(tree, "snap", ["pack", contents, join(directory, "snaps")]);
   }
   return {
-    ...{ layer, tree, snaps: join(directory, "snaps") },
+    layer,
+    tree,
+    snaps: join(directory, "snaps"),
     [Symbol.asyncDispose]: () => rm(directory, { recursive: true, force: true }),
   };
 }
@@ -63,7 +65,8 @@ export async function createSnapHost(
   { staged, network, snapd, binds }: SnapHostOptions,
 ): Promise<SnapHost> {
   const host = await createHost({
-    ...{ name, network },
+    name,
+    network,
     usrLayers: [snapd.layer, ...staged.usrLayers.slice(-1)],
     binds: [{ from: snapd.snaps, to: snaps, readOnly: true }, ...binds],
   });

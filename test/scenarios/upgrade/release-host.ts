@@ -36,7 +36,9 @@ export async function createReleaseHost({
   const local = await mkdtemp(join(tmpdir(), "k8sd-local-"));
   await mkdir(join(local, "bin"));
   const host = await createHost({
-    ...{ name, network, usrLayers: staged.usrLayers.slice(-1) },
+    name,
+    network,
+    usrLayers: staged.usrLayers.slice(-1),
     binds: [{ from: local, to: "/usr/local" }],
   });
   try {

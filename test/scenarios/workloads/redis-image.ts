@@ -53,7 +53,10 @@ export async function redisImage(): Promise<RedisImage> {
     await runCommand({
       program: "go",
       args: ["build", "-trimpath", "-ldflags", "-s -w", "-o", pebble, "github.com/canonical/pebble/cmd/pebble"],
-      ...{ cwd: module, env: { ...goEnvironment, CGO_ENABLED: "0" }, signal, deadlineMs },
+      cwd: module,
+      env: { ...goEnvironment, CGO_ENABLED: "0" },
+      signal,
+      deadlineMs,
     });
     const { archive } = makeImage({
       name: "localhost/redis-pebble:7.0",
@@ -83,11 +86,15 @@ async function filesOf(paths: readonly string[], unpacked: string, signal: Abort
     }
   }
   const file = async (path: string, from: string): Promise<TarEntry> => ({
-    ...{ kind: "file", path, mode: 0o755 },
+    kind: "file",
+    path,
+    mode: 0o755,
     content: await readFile(await realpath(from)),
   });
   const text = (path: string, content: string): TarEntry => ({
-    ...{ kind: "file", path, mode: 0o644 },
+    kind: "file",
+    path,
+    mode: 0o644,
     content: Buffer.from(content),
   });
   return [
