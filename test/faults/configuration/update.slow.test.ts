@@ -1,9 +1,10 @@
+import type { ResponseOf } from "@k8sd/api-types";
 import type { BoundaryMoment } from "@k8sd/k8sd/core/operations/fault-points.ts";
 import { describe, expect, test } from "vitest";
 import { becomesReady, bootstrap, k8s } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
-import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
+import { callDaemon, createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { argumentsOf } from "../../scenarios/configuration/services.ts";
 import { joins, joinToken } from "../../scenarios/membership/join/nodes.ts";
 import { stagedForTests } from "../../stage.ts";
@@ -93,16 +94,25 @@ for (const { role, flags, from } of kinds) {
       });
       return (await Promise.all(found)).flat();
     }
+
+    async function isUpdating(): Promise<boolean> {
+      const { metadata } = await callDaemon(shared().host, "GET", "/1.0/k8sd/operations");
+      return (metadata as ResponseOf<"listOperations">).operations.some(({ state }) => state === "running");
+    }
+
     const all = (number: number) => flags.flatMap(() => [`${number}`, `${number}`]);
 
     test.each(cases)('is undone or completed when $victim fails $moment of "$title"', async (interruption) => {
       const { step, moment, victim } = interruption;
       const { host, points } = shared();
       const within = { timeout: 120_000, interval: 200 };
-      if (value === 100) {
+      // New hosts, also those after a failed case, have no value yet.
+      if ((await values()).includes(undefined)) {
         await configure();
         await expect.poll(values, within).toEqual(all(value));
       }
+      // The services run with the last value before its update ends, and the fault point must not catch that update.
+      await expect.poll(isUpdating, within).toBe(false);
       await points.hold(step, moment);
       await configure();
       await points.reached(step, moment);

@@ -1,5 +1,4 @@
 import type { Core } from "../../core/core.ts";
-import { answers, starts } from "../../core/http/endpoint.ts";
 import { createUpgradeRecords } from "../../core/ledger/upgrade-records.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { operation } from "../../core/operations/operation.ts";
@@ -9,6 +8,7 @@ import { keepsFeatures } from "./keeps-features.ts";
 import { createPurgeExecutors } from "./purge/executors.ts";
 import { purgeOperation } from "./purge/plan.ts";
 import { createPurge } from "./purge/purge.ts";
+import { featureRoutes } from "./routes.ts";
 import { runFeatures } from "./run-features.ts";
 
 /** DNS, ingress, load balancer and the other parts of a cluster that run in Pods. */
@@ -26,12 +26,8 @@ export function createFeatures(core: Core): Subsystem {
         return upgrade === undefined || keepsFeatures(upgrade, node.nodeId, core.isAlive);
       },
     });
-  const purge = createPurge(core);
   return {
-    routes: [
-      answers("planPurge", ({ signal }, { features }) => purge.plan(features, signal)),
-      starts("purgeFeatures", (context, request) => purge.run(request, context)),
-    ],
+    routes: featureRoutes(createPurge(core)),
     operations: [
       operation(purgeOperation, { input: storedAsIs(), executors: createPurgeExecutors(core), usesMember: true }),
     ],
