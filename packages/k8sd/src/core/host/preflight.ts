@@ -4,7 +4,7 @@ import { dirname, join, relative } from "node:path";
 
 import { AppError, errorCode, errorText, isMissingFile } from "@k8sd/lib/app-error.ts";
 import type { Conflict, Preflight } from "./host.ts";
-import { checkExecutable, checkOverlay } from "./preflight-disks.ts";
+import { checkExecutable, checkOverlay } from "./preflight-mounts.ts";
 import { checkPorts } from "./preflight-ports.ts";
 import { contentOf } from "./remove-tree.ts";
 import type { Run } from "./run.ts";

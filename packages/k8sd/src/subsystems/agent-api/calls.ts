@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import type { JsonValue } from "@bufbuild/protobuf";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Logger } from "pino";
-import { clientOf } from "./authority.ts";
+import { clientOf } from "./client-certificates.ts";
 import { agentMethod, normalize } from "./descriptors.ts";
 import { type AgentError, toAgentError } from "./errors.ts";
 import { type AgentMethodName, type AgentRole, agentMethods } from "./methods.ts";

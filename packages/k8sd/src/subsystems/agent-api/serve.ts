@@ -9,8 +9,8 @@ import { type Controller, runController } from "../../core/operations/controller
 import { readFacts } from "../../core/pki/certificate-facts.ts";
 import { renewalTime } from "../../core/pki/lifetimes.ts";
 import { altNames, type SubjectAltNames } from "../../core/pki/name-encoding.ts";
-import { issueServerPair } from "./authority.ts";
 import { createAgentCalls } from "./calls.ts";
+import { issueServerPair } from "./client-certificates.ts";
 import { createAgentGrpc } from "./grpc.ts";
 import { createAgentMetrics } from "./metrics.ts";
 import { createAgentRest } from "./rest.ts";

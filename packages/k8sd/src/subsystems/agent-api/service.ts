@@ -12,7 +12,6 @@ import type { Controller } from "../../core/operations/controller.ts";
 import { lifetimes } from "../../core/pki/lifetimes.ts";
 import { withLatestNames } from "../certificates/latest-names.ts";
 import { localStorage } from "../features/local-storage/local-storage.ts";
-import { certificatesOf } from "./certificates.ts";
 import { changesOf, upgradeTarget } from "./change-cluster.ts";
 import { begun, inTurn } from "./changes.ts";
 import {
@@ -36,6 +35,7 @@ import {
 } from "./create-cluster.ts";
 import { applyDisabledWorkloads } from "./disabled-workloads.ts";
 import { historyOf, tasksOf } from "./history.ts";
+import { certificatesOf } from "./list-node-certificates.ts";
 import type { AgentMethodName } from "./methods.ts";
 import type { ClusterFacts } from "./metrics.ts";
 import { conditionsOf, latestChange, type NodeState, phaseOf, requireNoUpgrade, withTimes } from "./phase.ts";

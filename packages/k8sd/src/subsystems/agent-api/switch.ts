@@ -35,7 +35,7 @@ export function createAgentSwitch(deps: AgentServerDeps): AgentSwitch {
   async function authority(): Promise<AgentApiAuthority> {
     const known = store.read("authority");
     if (known !== undefined) return known;
-    const { createAgentAuthority } = await import("./authority.ts");
+    const { createAgentAuthority } = await import("./client-certificates.ts");
     const created = createAgentAuthority(new Date(now()));
     store.write("authority", created);
     return created;
@@ -98,7 +98,7 @@ export function createAgentSwitch(deps: AgentServerDeps): AgentSwitch {
           remedy: "Run 'k8s agent-api enable'.",
         });
       }
-      const { issueClientPair } = await import("./authority.ts");
+      const { issueClientPair } = await import("./client-certificates.ts");
       const own = await authority();
       const order = { name, role, lifetimeMs: seconds * 1000 };
       const issued = (async () => issueClientPair(own, order, new Date(now())))();

@@ -5,7 +5,7 @@ import { storedFields } from "../../core/node/stored-node.ts";
 import { operation } from "../../core/operations/operation.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import type { CertificatesApi } from "../certificates/api.ts";
-import { defragmentDatastore } from "./defragment-datastore.ts";
+import { maintainDatastore } from "./maintain-datastore.ts";
 import { createMigrateExecutors } from "./migrate/executors.ts";
 import type { Migration } from "./migrate/migrate.ts";
 import { createMigration } from "./migrate/migrate.ts";
@@ -39,7 +39,7 @@ export function createDatastore(
     memberControllers: ({ node: { spec }, isControlPlane, datastore }) => {
       if (!isControlPlane || datastoreKind(spec.datastore) === "external") return [];
       return [
-        defragmentDatastore({ connect: () => datastoreOptions(spec), datastore, log, now }),
+        maintainDatastore({ connect: () => datastoreOptions(spec), datastore, log, now }),
         watchDisk(spec.datastore.engine === "etcd" ? paths.etcd : paths.datastore, core),
       ];
     },

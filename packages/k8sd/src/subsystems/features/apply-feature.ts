@@ -4,9 +4,10 @@ import { isDeepStrictEqual } from "node:util";
 import { isKind } from "@k8sd/lib/app-error.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { endpointSlices, type Manifest } from "../../core/kube/resources.ts";
-import { checkExisting, idOf, isOutdated, isSame, readObject, titleOf } from "./common/compare-object.ts";
+import { idOf, isOutdated, isSame, readObject, titleOf } from "./common/compare-object.ts";
 import type { FeatureRecords, ObjectId } from "./common/records.ts";
 import { deleteObject } from "./delete-object.ts";
+import { refuseConflicts } from "./refuse-conflicts.ts";
 
 export interface ApplyDeps {
   readonly kube: KubeClient;
@@ -38,7 +39,7 @@ export async function applyFeature(
   const current = wanted.filter((manifest) => !compared.has(titleOf(idOf(manifest))));
   const found = await Promise.all(current.map((manifest) => readObject(idOf(manifest), kube, signal)));
   // All are checked before the first is changed.
-  checkExisting(current.flatMap((manifest, at) => (found[at] ? [{ id: idOf(manifest), actual: found[at] }] : [])));
+  refuseConflicts(current.flatMap((manifest, at) => (found[at] ? [{ id: idOf(manifest), actual: found[at] }] : [])));
   // Recorded before they exist, so that they are found after an interruption.
   await record([...surplus, ...ids]);
   for (const [at, manifest] of current.entries()) {

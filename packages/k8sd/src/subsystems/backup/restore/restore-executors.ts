@@ -6,7 +6,7 @@ import { datastoreOptions } from "../../../core/node/connections.ts";
 import { removeFiles } from "../../../core/node/create-files.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import { withPathsOf } from "../../../core/node/spec.ts";
-import { writeCertificates } from "../../../core/node/write-certificates.ts";
+import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { IdentityStore } from "../../../core/node-db/identity.ts";
 import type { Executors } from "../../../core/operations/plan.ts";
 import { createKeyring } from "../../../core/secrets/keyring.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { AppError, isKind } from "@k8sd/lib/app-error.ts";
+import { isKind } from "@k8sd/lib/app-error.ts";
 import { resourceOf } from "../../../core/kube/kinds.ts";
 import { fieldManager, type KubeClient } from "../../../core/kube/kube-client.ts";
 import type { KubeObject, Manifest } from "../../../core/kube/resources.ts";
@@ -45,23 +45,6 @@ export async function readObject(id: ObjectId, kube: KubeClient, signal: AbortSi
 /** True for an object that k8sd has applied, whatever its labels say by now. */
 export function isOurs({ metadata }: KubeObject): boolean {
   return metadata?.managedFields?.some(({ manager }) => manager === fieldManager) === true;
-}
-
-/** An existing Namespace or type serves as well. */
-const sharedKinds = new Set(["Namespace", "CustomResourceDefinition"]);
-
-/** Refuses objects of the same names that k8sd did not create, or that are still being deleted. */
-export function checkExisting(existing: readonly { readonly id: ObjectId; readonly actual: KubeObject }[]): void {
-  const foreign = existing.filter(({ id, actual }) => !isOurs(actual) && !sharedKinds.has(id.kind));
-  if (foreign.length > 0) {
-    const names = foreign.map(({ id }) => titleOf(id)).join(", ");
-    throw new AppError("conflict", `these objects exist already, and k8sd did not create them: ${names}`, {
-      remedy: "Delete them, or disable this feature.",
-    });
-  }
-  const leaving = existing.find(({ actual }) => actual.metadata?.deletionTimestamp !== undefined);
-  if (leaving === undefined) return;
-  throw new AppError("unavailable", `the earlier ${titleOf(leaving.id)} is still being deleted`);
 }
 
 /** True when the object has to be created, or differs from the manifest. One that others created stays as it is. */

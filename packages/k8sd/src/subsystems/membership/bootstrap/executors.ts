@@ -12,7 +12,7 @@ import type { MemberRuntime, NodeContext } from "../../../core/node/context.ts";
 import { createDirectories, createFiles, removeDirectories, removeFiles } from "../../../core/node/create-files.ts";
 import { datastoreService, type LocalNode, purposeOf } from "../../../core/node/record.ts";
 import { withPathsOf } from "../../../core/node/spec.ts";
-import { writeCertificates } from "../../../core/node/write-certificates.ts";
+import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executors, StepContext } from "../../../core/operations/plan.ts";
 import { cleanAfter } from "../../cleanup/remove-leftovers.ts";
 import { importImages } from "../../images/import-images.ts";

@@ -3,7 +3,7 @@ import { errorText } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { removeFiles } from "../../../core/node/create-files.ts";
-import { writeCertificates } from "../../../core/node/write-certificates.ts";
+import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executor, Executors, Step } from "../../../core/operations/plan.ts";
 import { peerClientOf } from "../../../core/peers/client.ts";
 import { type BootstrapDeps, createBootstrapExecutors } from "../bootstrap/executors.ts";

@@ -56,7 +56,7 @@ async function aMachine(containerdBaseDir?: string) {
   const record = (state: "done" | "undone", stepState: "done" | "undone" = "done"): void => {
     using db = openNodeDb(paths.nodeDb);
     const journal = createJournal(db, () => 1);
-    const input = { nodeConfig, kubernetes: false };
+    const input = { nodeConfig, config: {}, kubernetes: false };
     journal.begin({ id: "o", requestId: "r", kind: "join", plan: JSON.stringify({ input }), secret: undefined });
     const notes = [
       { files: [], directories },

@@ -5,8 +5,8 @@ import { startEngine, temporaryFolder } from "../../../../../../datastore/test/s
 import { always } from "../../../../../../datastore/test/support/writes.ts";
 import { createMemberCalls } from "../../../../../src/core/datastore/etcd/member-calls.ts";
 import { memberStates } from "../../../../../src/core/datastore/etcd/member-status.ts";
-import { defragmentDatastore } from "../../../../../src/subsystems/datastore/defragment-datastore.ts";
 import { readDefragmented } from "../../../../../src/subsystems/datastore/last-defragmentation.ts";
+import { defragmentDatastore } from "../../../../../src/subsystems/datastore/maintain-datastore.ts";
 import { createTestCluster, etcdProgram } from "./cluster.ts";
 
 const signal = () => AbortSignal.timeout(240_000);

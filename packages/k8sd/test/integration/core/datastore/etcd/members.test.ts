@@ -7,7 +7,7 @@ import { always } from "../../../../../../datastore/test/support/writes.ts";
 import { createMemberCalls } from "../../../../../src/core/datastore/etcd/member-calls.ts";
 import { initialCluster } from "../../../../../src/core/datastore/etcd/member-facts.ts";
 import type { EtcdMemberList } from "../../../../../src/core/datastore/etcd/member-types.ts";
-import { maintainEtcd } from "../../../../../src/subsystems/datastore/maintenance.ts";
+import { maintainEtcd } from "../../../../../src/subsystems/datastore/defragment-members.ts";
 import { createTestCluster, etcdProgram, type TestCluster } from "./cluster.ts";
 
 if (etcdProgram === undefined) {

@@ -6,7 +6,7 @@ import {
   type MemberStorage,
   maintainEtcd,
   toDefragment,
-} from "../../../../src/subsystems/datastore/maintenance.ts";
+} from "../../../../src/subsystems/datastore/defragment-members.ts";
 
 const mib = 1024 * 1024;
 const storage = (name: string, size: number, inUse: number, leader = false, quota = 0): MemberStorage => ({

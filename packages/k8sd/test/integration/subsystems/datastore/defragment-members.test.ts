@@ -9,7 +9,7 @@ import { findProgram } from "../../../../../datastore/test/support/etcd-process.
 import { freePorts } from "../../../../../datastore/test/support/free-ports.ts";
 import { always } from "../../../../../datastore/test/support/writes.ts";
 import { createMemberCalls, type MemberCalls } from "../../../../src/core/datastore/etcd/member-calls.ts";
-import { maintainEtcd } from "../../../../src/subsystems/datastore/maintenance.ts";
+import { maintainEtcd } from "../../../../src/subsystems/datastore/defragment-members.ts";
 
 const cleanup = new AsyncDisposableStack();
 let folder: string;

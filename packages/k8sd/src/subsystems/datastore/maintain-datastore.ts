@@ -2,8 +2,8 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import type { Logger } from "pino";
 import { createMemberCalls, type EtcdMembersOptions } from "../../core/datastore/etcd/member-calls.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { maintainEtcd } from "./defragment-members.ts";
 import { noteDefragmented } from "./last-defragmentation.ts";
-import { maintainEtcd } from "./maintenance.ts";
 
 export interface DefragmentDeps {
   /** The first endpoint is this node's own. */
@@ -16,9 +16,9 @@ export interface DefragmentDeps {
 const periodMs = 60_000;
 
 /** Defragments etcd and keeps free space in its quota. */
-export function defragmentDatastore({ connect, datastore, log, now }: DefragmentDeps): Controller {
+export function maintainDatastore({ connect, datastore, log, now }: DefragmentDeps): Controller {
   return {
-    name: "defragment-datastore",
+    name: "maintain-datastore",
     reconcile: async (signal) => {
       const options = await connect();
       const calls = createMemberCalls(options);
