@@ -193,17 +193,10 @@ describe.skipIf(reason !== undefined)("a node bootstrapped with one command", ()
     await kubectl(host, "-n", namespace, "wait", "--for=condition=Ready", "pod/talker", "--timeout=60s");
     expect(await kubectl(host, "-n", namespace, "logs", "talker")).toBe("said\n");
     const address = await kubectl(host, "-n", namespace, "get", "service", "web", "-o", "jsonpath={.spec.clusterIP}");
-    const pod = await kubectl(
-      host,
-      "-n",
-      namespace,
-      "get",
-      "pods",
-      "-l",
-      "app=web",
-      "-o",
-      "jsonpath={.items[0].status.podIP}",
-    );
+    // Pods of the last rollout may still be terminating, without a network.
+    const ready = "jsonpath={.items[0].endpoints[?(@.conditions.ready==true)].addresses[0]}";
+    const slices = ["get", "endpointslices", "-l", "kubernetes.io/service-name=web", "-o", ready];
+    const [pod] = (await kubectl(host, "-n", namespace, ...slices)).split(" ");
     for (const target of [address, pod]) {
       // wget does not work in the image's busybox.
       const request = `printf 'GET /cgi-bin/hostname HTTP/1.0\\r\\n\\r\\n' | nc -w 5 ${target} 80`;

@@ -4,7 +4,7 @@ import { reasonText, unreachableText } from "../format/mesh.ts";
 import { logOf, wordsOf } from "./conditions.ts";
 import type { ClusterFacts } from "./facts.ts";
 import { featuresOf } from "./features.ts";
-import { brokenLinks, liveLinks } from "./links.ts";
+import { brokenLinks, liveLinks } from "./mesh-links.ts";
 import type { Problem, State } from "./view.ts";
 
 const dayMs = 86_400_000;

@@ -5,7 +5,7 @@ import { mebibytes } from "../format/datastore.ts";
 import { wholeSeconds } from "../format/time.ts";
 import type { ClusterFacts, Fact, ObservedOperation } from "./facts.ts";
 import { featuresOf } from "./features.ts";
-import { liveLinks } from "./links.ts";
+import { liveLinks } from "./mesh-links.ts";
 import type { Cell, Row, Section, State } from "./view.ts";
 
 const yearMs = 365 * 86_400_000;

@@ -3,11 +3,11 @@ import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import { createImagesApi } from "./api.ts";
+import { downloadSharedArchives } from "./download-shared-archives.ts";
 import { createImportExecutors } from "./executors.ts";
-import { followImageArchives } from "./follow-image-archives.ts";
 import type { FailedImports } from "./import-images.ts";
+import { importLocalArchives } from "./import-local-archives.ts";
 import { importImagesOperation } from "./plan.ts";
-import { repeatImageImport } from "./repeat-image-import.ts";
 import { imageRoutes } from "./routes.ts";
 
 /** How soon a node learns of new images. A worker asks a control plane. */
@@ -29,8 +29,8 @@ export function createImages(core: Core): Subsystem {
       if (!member.node.kubernetes) return [];
       const failed: FailedImports = new Map();
       return [
-        repeatImageImport(core.self, core, failed),
-        followImageArchives({
+        importLocalArchives(core.self, core, failed),
+        downloadSharedArchives({
           host: core.host,
           notices: core.notices,
           failed,

@@ -17,8 +17,8 @@ import { createRunner } from "../../../../src/core/operations/runner.ts";
 import { createPeerClient } from "../../../../src/core/peers/client.ts";
 import { fingerprint } from "../../../../src/core/pki/fingerprint.ts";
 import { createImagesApi } from "../../../../src/subsystems/images/api.ts";
+import { downloadSharedArchives } from "../../../../src/subsystems/images/download-shared-archives.ts";
 import { createImportExecutors } from "../../../../src/subsystems/images/executors.ts";
-import { followImageArchives } from "../../../../src/subsystems/images/follow-image-archives.ts";
 import { importImagesOperation } from "../../../../src/subsystems/images/plan.ts";
 import { bootstrap, createNode } from "../membership/join/nodes.ts";
 import { createTestCluster, signal, type TestCluster } from "../membership/tokens/support.ts";
@@ -78,7 +78,7 @@ async function createMember(name: string) {
   });
   const notices = createNotices();
   const follow = (from: Paths | undefined) =>
-    followImageArchives({
+    downloadSharedArchives({
       host,
       notices,
       failed: new Map(),

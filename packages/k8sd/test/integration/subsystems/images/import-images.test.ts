@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { Run } from "../../../../src/core/host/run.ts";
 import { importImages } from "../../../../src/subsystems/images/import-images.ts";
-import { repeatImageImport } from "../../../../src/subsystems/images/repeat-image-import.ts";
+import { importLocalArchives } from "../../../../src/subsystems/images/import-local-archives.ts";
 import { temporaryNode } from "../../core/components/support.ts";
 
 const signal = AbortSignal.timeout(30_000);
@@ -103,7 +103,7 @@ test("a damaged archive is named, does not hold up the others, and is tried agai
     if (argv.includes("import") && archive === "a.tar") throw new Error("unexpected EOF");
     return ctr.run(argv, options);
   };
-  const keeper = repeatImageImport(() => ({ spec }), { host: { run }, log } as never);
+  const keeper = importLocalArchives(() => ({ spec }), { host: { run }, log } as never);
   const look = async (): Promise<readonly string[]> => {
     tried.length = 0;
     await keeper.reconcile(signal).catch((error: Error) => tried.push(error.message));
