@@ -40,7 +40,7 @@ const retryMs = 30_000;
 const condition = "ImagesImported";
 
 /** Fetches the cluster's image archives that this node does not have, for the controller that imports archives. */
-export function followImageArchives(deps: ImageFollowerDeps): Controller {
+export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
   const { paths, preflight } = deps.host;
   const directory = paths.sharedImages;
   /** Archives that could not be fetched, by ID. */
@@ -100,7 +100,7 @@ export function followImageArchives(deps: ImageFollowerDeps): Controller {
   }
 
   return {
-    name: "follow-image-archives",
+    name: "download-shared-archives",
     reconcile: async (signal) => {
       const files = await namesIn(directory);
       // An import copies its archives before it adds them to the list.

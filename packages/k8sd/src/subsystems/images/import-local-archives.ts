@@ -17,14 +17,14 @@ const failedMs = 10_000;
  * Imports new image archives, and deleted images of an archive.
  * @param failed tells others what could not be imported
  */
-export function repeatImageImport(
+export function importLocalArchives(
   node: () => Pick<LocalNode, "spec">,
   { host, log }: Pick<NodeContext, "host" | "log">,
   failed: FailedImports = new Map(),
 ): Controller {
   let last: { readonly files: string; readonly at: number } | undefined;
   return {
-    name: "repeat-image-import",
+    name: "import-local-archives",
     reconcile: async (signal) => {
       const machine = withPathsOf(node(), host);
       const files = await describeFiles(machine.paths);
