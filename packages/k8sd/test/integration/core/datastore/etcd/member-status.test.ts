@@ -6,7 +6,7 @@ import { always } from "../../../../../../datastore/test/support/writes.ts";
 import { createMemberCalls } from "../../../../../src/core/datastore/etcd/member-calls.ts";
 import { memberStates } from "../../../../../src/core/datastore/etcd/member-status.ts";
 import { readDefragmented } from "../../../../../src/subsystems/datastore/last-defragmentation.ts";
-import { defragmentDatastore } from "../../../../../src/subsystems/datastore/maintain-datastore.ts";
+import { maintainDatastore } from "../../../../../src/subsystems/datastore/maintain-datastore.ts";
 import { createTestCluster, etcdProgram } from "./cluster.ts";
 
 const signal = () => AbortSignal.timeout(240_000);
@@ -58,7 +58,7 @@ describe("the embedded engine", () => {
     ).rejects.toThrow("database space exceeded");
     expect(await only()).toMatchObject({ alarms: ["NOSPACE"] });
     const log = { info: () => {}, warn: () => {} };
-    const upkeep = defragmentDatastore({
+    const upkeep = maintainDatastore({
       connect: async () => ({ endpoints }),
       datastore: async () => store,
       log: log as never,
