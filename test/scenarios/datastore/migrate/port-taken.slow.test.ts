@@ -45,7 +45,8 @@ describe.skipIf(reason !== undefined)("a migration to etcd whose peer port is in
     const taken = await occupyPeerPort(host);
     await points.clear();
     const stands = /a migration cannot continue at "Start etcd in its place": .*address already in use/;
-    const shown = async (...args: string[]) => (await k8s(host, [...args])).stdout;
+    // The status prints its reasons on stderr.
+    const shown = (...args: string[]) => k8s(host, args).then(({ stdout, stderr }) => stdout + stderr);
     await expect.poll(() => shown("datastore", "status"), { timeout: 60_000, interval: 1_000 }).toMatch(stands);
     await expect.poll(() => shown("status"), { timeout: 30_000, interval: 1_000 }).toMatch(stands);
     await taken[Symbol.asyncDispose]();
