@@ -16,6 +16,8 @@ export const condition = z.object({
   message: z.string(),
   /** Set for a note: the node can be ready although the condition is not met. */
   harmless: z.literal(true).optional(),
+  /** Set for a symptom: the name of the unmet condition that explains it. Follow that condition's advice. */
+  "caused-by": z.string().optional(),
   "observed-at": timestamp,
 });
 export type Condition = z.infer<typeof condition>;

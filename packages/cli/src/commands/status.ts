@@ -107,6 +107,6 @@ async function readyStatus(client: Client, signal: AbortSignal): Promise<Cluster
 }
 
 function notReadyReasons(status: ClusterStatus): string {
-  const missing = (status.conditions ?? []).filter(({ ok, harmless }) => !ok && !harmless);
+  const missing = (status.conditions ?? []).filter((each) => !each.ok && !each.harmless && !each["caused-by"]);
   return missing.map(({ name, reason, message }) => `${name}: ${message || reason}`).join("; ");
 }

@@ -53,7 +53,7 @@ const ofDaemon: Find = ({ status: { failure, at }, now }) => {
 
 const ofConditions: Find = ({ status: { value }, certificates }) =>
   (value?.conditions ?? []).flatMap((condition) => {
-    if (condition.ok) return [];
+    if (condition.ok || condition["caused-by"] !== undefined) return [];
     // These certificates are problems of their own.
     const isShown = certificates.value?.certificates.some(({ name }) => condition.message.includes(name));
     if (condition.name === "CertificatesRenewed" && condition.reason === "External" && isShown) return [];

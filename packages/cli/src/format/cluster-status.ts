@@ -37,13 +37,13 @@ function lines(status: ClusterStatus): readonly string[] {
   return rows.map(([label, value]) => `${label.padEnd(25)} ${value}`);
 }
 
-/** Unmet conditions: the reasons why the cluster is not ready, then the notes. */
+/** Unmet conditions: the reasons why the cluster is not ready, then the notes. Symptoms are left out. */
 function reasons({ ready, conditions = [] }: ClusterStatus): string[] {
   const section = (title: string, listed: readonly Condition[]): string[] =>
     listed.length === 0
       ? []
       : ["", title, ...listed.map(({ name, reason, message }) => `  ${name}: ${message || reason}`)];
-  const unmet = conditions.filter(({ ok }) => !ok);
+  const unmet = conditions.filter(({ ok, "caused-by": cause }) => !ok && cause === undefined);
   const notes = unmet.filter(({ harmless }) => ready || harmless);
   const causes = unmet.filter((condition) => !notes.includes(condition));
   return [...section("not ready because:", causes), ...section("notes:", notes)];

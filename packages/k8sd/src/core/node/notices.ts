@@ -6,6 +6,8 @@ export interface Notice {
   readonly message: string;
   /** True when the node is ready nevertheless. */
   readonly harmless?: true;
+  /** True when this explains why components fail. The status lists it first and hides the advice for those symptoms. */
+  readonly rootCause?: true;
 }
 
 /**

@@ -29,6 +29,7 @@ import { createFeatureStates, type FeatureStatesDeps, featureStatuses } from "..
 import { observeConditions } from "./conditions.ts";
 import { nodeHistory } from "./history.ts";
 import { ownTaints } from "./own-taints.ts";
+import { rootCausesFirst } from "./root-causes.ts";
 import type { Samples } from "./samples.ts";
 import { nodeVersions } from "./versions.ts";
 import { findWithoutVote, withoutVoteNotice } from "./without-vote.ts";
@@ -131,17 +132,10 @@ export function createStatusApi(deps: StatusDeps, { moving, samples }: StatusSou
       const withoutVote = await votes;
       const away = withoutVoteNotice(withoutVote, deps.contact);
       const noted = [...notices.all(), ...(away === undefined ? [] : [{ name: "ControlPlanesVote", ...away }])];
-      const conditions = [
+      const conditions = rootCausesFirst([
         ...observed,
-        ...noted.map(({ name, reason, message, harmless }) => ({
-          name,
-          reason,
-          message,
-          ok: false,
-          ...(harmless && { harmless }),
-          "observed-at": at,
-        })),
-      ];
+        ...noted.map((notice) => ({ ...notice, ok: false, "observed-at": at })),
+      ]);
       const ready = observed.every(({ ok }) => ok) && noted.every(({ harmless }) => harmless);
       const { datastore } = input.spec;
       const heardAt = isWorker ? roster.heardAt() : undefined;
