@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { mapOf, nanoseconds, text, textList } from "./bounds.ts";
+import { bounds, mapOf, nanoseconds, text, textList } from "./bounds.ts";
 import {
   allConfigKeys,
   type ConfigKey,
@@ -9,12 +9,14 @@ import {
 } from "./config-shape.ts";
 import { userFacingDatastoreConfig } from "./datastore.ts";
 
+const annotationLength = 64 * 1024;
+
 const valueSchemas: { readonly [Type in keyof ConfigValues]: z.ZodType<ConfigValues[Type]> } = {
   boolean: z.boolean(),
   integer: z.int(),
   string: text,
   list: textList,
-  annotations: mapOf(z.string().max(64 * 1024)),
+  annotations: mapOf(z.string().max(annotationLength)),
 };
 
 function keySchema({ type, nullable }: ConfigKey): z.ZodType {
@@ -38,9 +40,23 @@ export const getClusterConfigResponse = z.object({
 });
 export type GetClusterConfigResponse = z.infer<typeof getClusterConfigResponse>;
 
+/** A change of single arguments in a component's annotation. The other arguments stay. */
+const argumentEdit = z.strictObject({
+  component: text,
+  /** `add` also replaces the value of an argument. */
+  action: z.enum(["add", "remove"]),
+  /** In the annotation's syntax: `--v=4 --max-pods=200`. `remove` needs only the names. */
+  arguments: z.string().max(annotationLength),
+});
+export type ArgumentEdit = z.infer<typeof argumentEdit>;
+
 export const updateClusterConfigRequest = z.strictObject({
   config: userFacingClusterConfig.optional(),
   datastore: userFacingDatastoreConfig.optional(),
+  /** Applied in order, after `config`. */
+  "argument-edits": z.array(argumentEdit).max(bounds.list).optional(),
+  /** Allows a change that switches the encryption of Secrets off. */
+  force: z.boolean().optional(),
   /** Time to wait for another operation; 0 for one minute. */
   timeout: nanoseconds.default(0),
   /** Returns the changes without applying them. */
@@ -58,8 +74,10 @@ export const configDifference = z.object({
 });
 export type ConfigDifference = z.infer<typeof configDifference>;
 
-/** Empty, except for a dry run. */
+/** `changes` and `effects` are only in the response to a dry run. */
 export const updateClusterConfigResponse = z.object({
+  /** What the change does that the caller may not expect. Absent without any. */
+  warnings: z.array(z.string()).optional(),
   changes: z.array(configDifference).optional(),
   /** Files written or removed, and services restarted, started or stopped. */
   effects: z

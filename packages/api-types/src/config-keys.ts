@@ -22,7 +22,7 @@ interface Declaration<Type extends keyof ConfigValues> {
   readonly stored?: `${string}.${string}`;
   /** Responses have null while the key is unset, instead of omitting it. */
   readonly nullable?: true;
-  /** `k8s get` does not show it. */
+  /** `k8s get` shows it only when it is named. */
   readonly hidden?: true;
   /** Its row in docs/reference/configuration.md. */
   readonly meaning: string;

@@ -71,12 +71,16 @@ function featureCommand(deps: CliDeps, name: "enable" | "disable", { description
     const session = await openSession(command, deps, options, { operation: true });
     const names = chosen.join(", ");
     if (!dryRun) deps.printError(`${doing(names)} This may take a few seconds, please wait.\n`);
-    await changeConfig(session, {
-      config: Object.assign({}, ...choices.map(change)),
-      dryRun,
-      failure: failure(names),
-      done: doneOutput(chosen, `${name}d`),
-    });
+    await changeConfig(
+      session,
+      {
+        config: Object.assign({}, ...choices.map(change)),
+        dryRun,
+        failure: failure(names),
+        done: doneOutput(chosen, `${name}d`),
+      },
+      deps,
+    );
     if (!dryRun) await deleteObjects?.(session);
   });
 }

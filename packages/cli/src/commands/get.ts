@@ -7,7 +7,7 @@ import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 export function getCommand(deps: CliDeps): Command {
   const command = subcommand("get", "Get cluster configuration", deps).argument(
     "[feature.key]",
-    "a feature such as dns, or one of its keys such as dns.cluster-domain",
+    "a feature such as dns, one of its keys such as dns.cluster-domain, annotations, or annotations.KEY",
   );
   outputFlag(command);
   timeoutFlag(command, "1m30s");

@@ -1,5 +1,5 @@
 import type { UserFacingClusterConfig } from "@k8sd/api-types";
-import { allConfigKeys, type ConfigKey, nestPaths, valueAt } from "@k8sd/api-types/config-shape.ts";
+import { allConfigKeys, type ConfigKey, nestPaths, splitPath, valueAt } from "@k8sd/api-types/config-shape.ts";
 import { valueTypes } from "../input/parse-config-value.ts";
 import type { Output } from "./output.ts";
 import { formatYaml, type YamlValue } from "./yaml.ts";
@@ -12,20 +12,32 @@ const lookupIn =
   (key) =>
     (valueAt(config, key.path) as YamlValue | null | undefined) ?? undefined;
 
-/** @param path `section`, `section.name`, or "" for all keys. @returns undefined for a key that `k8s get` does not show */
+/**
+ * @param path `section`, `section.name`, `annotations.KEY`, or "" for all keys but the hidden ones
+ * @returns undefined for an unknown key
+ */
 export function configOutput(config: UserFacingClusterConfig, path: string): Output | undefined {
   const given = lookupIn(config);
-  const shown: Lookup = (key) => (key.hidden ? undefined : (given(key) ?? (key.nullable ? key.default : undefined)));
+  const shown: Lookup = (key) => given(key) ?? (key.nullable ? key.default : undefined);
   if (path === "") {
-    const yaml = () => configYaml(shown);
-    return { plain: () => formatYaml(yaml()), json: () => configJson(shown), yaml };
+    const listed: Lookup = (key) => (key.hidden ? undefined : shown(key));
+    const yaml = () => configYaml(listed);
+    return { plain: () => formatYaml(yaml()), json: () => configJson(listed), yaml };
   }
-  const visible = allConfigKeys.filter((key) => !key.hidden);
-  const leaf = visible.find((key) => key.path === path);
+  const [first, name] = splitPath(path);
+  if (first === "annotations") {
+    const { annotations = {} } = config;
+    if (name === undefined) return mapOutput(annotations);
+    return leafOutput(Object.hasOwn(annotations, name) ? annotations[name] : undefined, "");
+  }
+  const leaf = allConfigKeys.find((key) => key.path === path);
   if (leaf !== undefined) return leafOutput(shown(leaf), valueTypes[leaf.type].unset);
-  const section = visible.filter((key) => key.path.startsWith(`${path}.`));
+  const section = allConfigKeys.filter((key) => key.path.startsWith(`${path}.`));
   if (section.length === 0) return undefined;
-  const values = nestPaths(section.map((key) => [key.path.slice(path.length + 1), shown(key)]));
+  return mapOutput(nestPaths(section.map((key) => [key.path.slice(path.length + 1), shown(key)])));
+}
+
+function mapOutput(values: YamlValue): Output {
   return { plain: () => formatYaml(values), json: () => values, yaml: () => values };
 }
 

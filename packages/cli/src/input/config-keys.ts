@@ -1,7 +1,15 @@
-import type { UserFacingClusterConfig } from "@k8sd/api-types";
+import type { ArgumentEdit, UserFacingClusterConfig } from "@k8sd/api-types";
 import { allConfigKeys, splitPath, valueAt } from "@k8sd/api-types/config-shape.ts";
 import { messageOf } from "../terminal/cli-error.ts";
 import { parseMap, valueTypes } from "./parse-config-value.ts";
+
+/** Reads `args.COMPONENT+=…` and `args.COMPONENT-=…`. @returns undefined for another key @throws Error with the reason */
+export function argumentEditOf(option: string): ArgumentEdit | undefined {
+  const [, component, sign, text = ""] = /^args\.([^=]+?)([+-]?)=(.*)$/s.exec(option) ?? [];
+  if (component === undefined) return undefined;
+  if (sign === "") throw new Error(`write args.${component}+= to add arguments, or args.${component}-= to remove them`);
+  return { component, action: sign === "+" ? "add" : "remove", arguments: text };
+}
 
 /** Applies a `key=value` to the configuration. @throws Error with the reason */
 export function setOption(config: UserFacingClusterConfig, option: string): UserFacingClusterConfig {

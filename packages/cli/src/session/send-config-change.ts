@@ -1,7 +1,8 @@
-import type { UserFacingClusterConfig } from "@k8sd/api-types";
+import type { UpdateClusterConfigRequest } from "@k8sd/api-types";
 import type { Command } from "commander";
 import type { Output } from "../format/output.ts";
 import { failing } from "../terminal/cli-error.ts";
+import type { CliDeps } from "../terminal/deps.ts";
 import { outputFlag, timeoutFlag } from "../terminal/usage.ts";
 import type { CommonOptions, DaemonSession } from "./daemon-session.ts";
 
@@ -14,8 +15,7 @@ export function changeFlags(command: Command): Command {
   return timeoutFlag(outputFlag(command), "1m30s");
 }
 
-export interface ConfigChange {
-  readonly config: UserFacingClusterConfig;
+export interface ConfigChange extends Pick<UpdateClusterConfigRequest, "config" | "argument-edits" | "force"> {
   readonly dryRun: boolean;
   /** Text above the cause when the change fails. */
   readonly failure: string;
@@ -25,9 +25,11 @@ export interface ConfigChange {
 
 export async function changeConfig(
   { follow, print }: DaemonSession,
-  { config, dryRun, failure, done }: ConfigChange,
+  { dryRun, failure, done, ...request }: ConfigChange,
+  { printError }: Pick<CliDeps, "printError">,
 ): Promise<void> {
-  const answer = await follow("updateClusterConfig", { config, "dry-run": dryRun }).catch(failing(failure));
+  const answer = await follow("updateClusterConfig", { ...request, "dry-run": dryRun }).catch(failing(failure));
+  for (const warning of answer.warnings ?? []) printError(`Warning: ${warning}\n`);
   if (!dryRun) return print(done);
   const { dryRunOutput } = await import("../format/dry-run.ts");
   await print(dryRunOutput(answer));

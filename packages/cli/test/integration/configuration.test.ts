@@ -36,6 +36,22 @@ describe.concurrent("the cluster's configuration", () => {
     });
   });
 
+  test("'k8s set' sends edits of arguments and --force, and prints the warnings", async () => {
+    const warned: Routes = { ...routes, [put]: (_request, answer) => sendSync(answer, { warnings: ["Take care."] }) };
+    const options = ["args.kube-apiserver+=--a=b --c", "args.kube-proxy-=--v", "--force"];
+    const edits = [
+      { component: "kube-apiserver", action: "add", arguments: "--a=b --c" },
+      { component: "kube-proxy", action: "remove", arguments: "--v" },
+    ];
+    expect(await run(warned, "set", ...options)).toEqual({
+      code: 0,
+      stdout: "Configuration updated.\n",
+      stderr: "Warning: Take care.\n",
+      sent: { config: {}, "argument-edits": edits, force: true, ...defaults },
+    });
+    expect((await run(routes, "set", "args.kubelet=--v=4")).stderr).toContain("write args.kubelet+= to add arguments");
+  });
+
   test("'k8s set' sends nothing when an option is invalid", async () => {
     expect(await run(routes, "set", "dns.enabled=true", "dns.on=true")).toEqual({
       code: 1,

@@ -71,20 +71,16 @@ gateway:
     ["load-balancer.bgp-peer-asn", "0\n", "0\n"],
     ["local-storage.default", "false\n", "false\n"],
     ["ingress.default-tls-secret", "\n", '""\n'],
+    ["annotations", 'a: "1"\n\n', '{\n  "a": "1"\n}\n'],
+    ["annotations.a", "1\n", '"1"\n'],
+    ["annotations.toString", "\n", '""\n'],
+    ["cloud-provider", "external\n", '"external"\n'],
+    ["metrics-server.enabled", "true\n", "true\n"],
   ])("prints %s", async (key, plain, json) => {
     expect([await shown(key), await shown(key, "json")]).toEqual([plain, json]);
   });
 
-  test.each([
-    "annotations",
-    "cloud-provider",
-    "metrics-server",
-    "metrics-server.enabled",
-    "dns.",
-    "dns.x",
-    "x",
-    "toString",
-  ])("knows no %s", async (key) => {
+  test.each(["dns.", "dns.x", "x", "toString"])("knows no %s", async (key) => {
     expect(await shown(key)).toBeUndefined();
   });
 });

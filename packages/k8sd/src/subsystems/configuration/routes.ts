@@ -42,9 +42,17 @@ export function configurationRoutes(api: ConfigurationApi): readonly Endpoint[] 
 function toOrder({
   config = {},
   datastore = {},
+  "argument-edits": edits,
+  force,
   timeout,
   "dry-run": dryRun,
 }: UpdateClusterConfigRequest): ConfigureOrder {
   const change = orBadRequest(() => fromUserFacing(config), "invalid configuration: ");
-  return { change: { ...change, datastore: datastoreFromUserFacing(datastore) }, dryRun, timeoutMs: toMs(timeout) };
+  return {
+    change: { ...change, datastore: datastoreFromUserFacing(datastore) },
+    edits,
+    force,
+    dryRun,
+    timeoutMs: toMs(timeout),
+  };
 }

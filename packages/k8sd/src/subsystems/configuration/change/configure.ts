@@ -3,7 +3,6 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { configDifferences } from "../../../core/config/differences.ts";
 import { isEncrypted } from "../../../core/config/encryption.ts";
-import { mergeClusterConfig } from "../../../core/config/merge.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import { refuseOtherType } from "../../../core/config/user-facing.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
@@ -28,11 +27,10 @@ import {
   splitAccess,
   withAccess,
 } from "./external-datastore.ts";
+import { nextConfig, type RequestedChange } from "./next-config.ts";
 import { planConfigure } from "./plan.ts";
 
-export interface ConfigureOrder {
-  /** Only the keys to change, in their stored form. */
-  readonly change: ClusterConfig;
+export interface ConfigureOrder extends RequestedChange {
   /** Report what would change, without changing it. */
   readonly dryRun: boolean;
   /** 0 = `usualTimeoutMs`. */
@@ -55,7 +53,6 @@ export interface ConfigureDeps {
   readonly connections: () => Connections;
   readonly seal: () => Promise<Seal>;
   readonly audit: Pick<Audit, "record">;
-  /** Effects on each node if this became the cluster's configuration. */
   readonly now: () => number;
 }
 
@@ -108,7 +105,8 @@ export function createConfigure(
     if (first !== undefined) checkGiven(first, access, self, new Date(deps.now()));
     const datastore = first === undefined ? {} : { "external-access": sealAccess(access, seal) };
     const change = { ...rest, datastore: { ...rest.datastore, ...datastore } };
-    const next = mergeClusterConfig(config, change);
+    const requested = { change, edits: order.edits, force: order.force };
+    const { config: next, warnings } = nextConfig(config, requested);
     if (self.kubernetes && isEncrypted(next) && !isEncrypted(config)) {
       await refuseEncryption(await deps.connections().kube(), signal);
     }
@@ -117,20 +115,21 @@ export function createConfigure(
       const servers = next.datastore["external-servers"] ?? self.spec.datastore.endpoints;
       await checkAccess(servers, access, self.clusterId, signal);
     }
-    return { change, next, differences: configDifferences(withAccess(config, known), withAccess(next, access)) };
+    const differences = configDifferences(withAccess(config, known), withAccess(next, access));
+    return { requested, next, differences, response: warnings.length === 0 ? {} : { warnings: [...warnings] } };
   }
 
   async function begin(
     order: ConfigureOrder,
     { requestId, caller, until, signal }: Asked & Deadline,
-  ): Promise<OperationRun | undefined> {
-    const { change, differences } = await changed(order, signal);
+  ): Promise<OperationRun> {
+    const { requested, differences, response } = await changed(order, signal);
     if (differences.length === 0) {
       // A configuration that kept a service from starting is tried again.
       await createRefusedConfig(await deps.connections().datastore()).clear(signal);
-      return undefined;
+      return { id: requestId, events: nothing(), result: Promise.resolve(response) };
     }
-    const plan = planConfigure({ change, until, id: requestId });
+    const plan = planConfigure({ ...requested, until, id: requestId });
     const run = deps.runner.start(plan, { timeoutMs: Math.max(until - deps.now(), 0) });
     const details = { keys: differences.map(({ key }) => key).join(", ") };
     recordAudit(deps.audit, caller, { action: "cluster.configure", details }, run.result);
@@ -138,15 +137,16 @@ export function createConfigure(
   }
 
   async function preview(order: ConfigureOrder, signal: AbortSignal): Promise<UpdateClusterConfigResponse> {
-    const { next, differences } = await changed(order, signal);
+    const { next, differences, response } = await changed(order, signal);
     const effects = differences.length === 0 ? [] : await effectsOf(next);
     return {
+      ...response,
       changes: differences.map((difference) => (difference.key === secretKey ? withoutValues(difference) : difference)),
       effects: effects.map(({ node, files, services }) => ({ node, files: [...files], services: [...services] })),
     };
   }
 
-  const asked = oncePerRequest<UpdateClusterConfigResponse>(deps.runner, () => ({}));
+  const asked = oncePerRequest(deps.runner, (result) => result as UpdateClusterConfigResponse);
   return (order: ConfigureOrder, by: Asked): OperationRun<UpdateClusterConfigResponse> => {
     const timeoutMs = Math.min(order.timeoutMs || usualTimeoutMs, ceilingMs);
     const signal = AbortSignal.timeout(timeoutMs);

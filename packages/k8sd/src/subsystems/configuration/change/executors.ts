@@ -1,6 +1,5 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { withoutChange } from "../../../core/config/differences.ts";
-import { mergeClusterConfig } from "../../../core/config/merge.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import type { ConfigChange } from "../../../core/ledger/change-config.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
@@ -9,6 +8,7 @@ import type { NodeContext } from "../../../core/node/context.ts";
 import { connectExternal } from "../../../core/node/datastore-access.ts";
 import type { Executors } from "../../../core/operations/plan.ts";
 import { openAccess } from "../../../core/secrets/datastore-access.ts";
+import { nextConfig } from "./next-config.ts";
 import type { ConfigureInput, ConfigureStep } from "./plan.ts";
 
 export interface ConfigureExecutorsDeps extends Pick<NodeContext, "connections" | "member" | "seal" | "now"> {
@@ -44,15 +44,17 @@ export function createConfigureExecutors({
   return {
     "record-config": {
       run: async (_step, context) => {
-        const { id, change, until } = context.input;
+        const { id, until } = context.input;
         const next = (before: ClusterConfig): ClusterConfig => {
           if (now() > until) {
             throw new AppError("timeout", "cannot change the configuration: k8sd was away for too long", {
               remedy: "Look at the configuration with 'k8s get', and try again.",
             });
           }
-          const after = mergeClusterConfig(before, change);
+          // Computed again, because another control plane may have changed the configuration since the request.
+          const { config: after, warnings } = nextConfig(before, context.input);
           context.remember({ before, after });
+          if (warnings.length > 0) context.add({ warnings });
           return after;
         };
         await make(context.input, { id, next }, context.signal);

@@ -1,9 +1,7 @@
-import type { ClusterConfig } from "../../../core/config/types.ts";
 import { type Bare, operationType, type Plan } from "../../../core/operations/plan.ts";
+import type { RequestedChange } from "./next-config.ts";
 
-export interface ConfigureInput {
-  /** Only the requested keys. */
-  readonly change: ClusterConfig;
+export interface ConfigureInput extends RequestedChange {
   /** When the caller stops waiting: nothing is changed later. Milliseconds since the Unix epoch. */
   readonly until: number;
   /** ID of the change in the ledger. */

@@ -1,5 +1,5 @@
 import type { GetClusterConfigResponse, UpdateClusterConfigResponse } from "@k8sd/api-types";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import type { KnownClusterConfig } from "../../../../../src/core/node/cluster-config.ts";
 import { readNodeDb } from "../../../../../src/core/node-db/node-db.ts";
 import { bootstrap, createNode, joinCluster, type TestNode, token } from "../../membership/join/nodes.ts";
@@ -136,6 +136,60 @@ describe("PUT cluster/config", () => {
     await put({ config: { annotations: { once: "2" } } });
     expect((await put({ config: { annotations: { once: "1" } } }, headers)).status).toBe(200);
     expect((await get()).status.annotations?.once).toBe("2");
+  });
+});
+
+describe("arguments in annotations", () => {
+  const key = "k8sd/v1alpha/args/kube-apiserver";
+  const encryption = "--encryption-provider-config=/etc/k8s-encryption.yaml";
+  const oidc = "--oidc-issuer-url=https://127.0.0.1:5556 --oidc-client-id=k8s";
+  const set = (value: string, more = {}) => put({ config: { annotations: { [key]: value } }, ...more });
+  const edit = (action: string, text: string, component = "kube-apiserver") =>
+    put({ "argument-edits": [{ component, action, arguments: text }] });
+  const stored = async () => (await get()).status.annotations?.[key];
+  beforeEach(() => set(encryption));
+  afterEach(() => set("-", { force: true }));
+
+  test("refuses every way to drop the encryption of Secrets, unless it is forced", async () => {
+    const attempts = [
+      await set(oidc),
+      await set(oidc, { "dry-run": true }),
+      await set("-"),
+      await set("--encryption-provider-config="),
+      await edit("add", "--encryption-provider-config=-"),
+      await edit("remove", "--encryption-provider-config"),
+    ];
+    for (const { error } of attempts) expect(error).toMatch(/the change drops --encryption-provider-config.* --force/);
+    expect(await stored()).toBe(encryption);
+    expect((await set(oidc, { force: true })).metadata?.warnings).toEqual([expect.stringContaining(encryption)]);
+    expect(await stored()).toBe(oidc);
+  });
+
+  test("names the arguments that a new value drops, also in a dry run", async () => {
+    expect((await set(`${encryption} ${oidc} --v=2`)).metadata).toEqual({});
+    const warnings = [expect.stringContaining(`drops arguments of kube-apiserver: ${oidc}. `)];
+    expect((await set(`${encryption} --v=4`, { "dry-run": true })).metadata).toMatchObject({ warnings });
+    expect((await set(`${encryption} --v=4`)).metadata).toEqual({ warnings });
+  });
+
+  test("adds, replaces and removes single arguments", async () => {
+    expect((await edit("add", `${oidc} --oidc-username-prefix="a b"`)).metadata).toEqual({});
+    await edit("add", "--oidc-client-id=other");
+    expect((await edit("remove", "--oidc-issuer-url")).metadata).toEqual({});
+    expect(await stored()).toBe(`${encryption} --oidc-client-id=other --oidc-username-prefix="a b"`);
+    const { metadata } = await edit("remove", "--profiling");
+    expect(metadata?.warnings).toEqual([expect.stringContaining("k8s set args.kube-apiserver+=--profiling=-")]);
+  });
+
+  test("keeps the arguments of concurrent edits", async () => {
+    const all = ["--a=1", "--b=2", "--c=3"];
+    await Promise.all(all.map((text) => edit("add", text)));
+    expect((await stored())?.split(" ").sort()).toEqual([...all, encryption]);
+  });
+
+  test("rejects an unknown component and a text without arguments", async () => {
+    expect((await edit("remove", "--v", "apiserver")).error).toContain("apiserver: there is no such component");
+    expect((await edit("add", "v=4")).error).toContain('"v=4" is not a list of arguments');
   });
 });
 

@@ -1,0 +1,109 @@
+import type { ArgumentEdit } from "@k8sd/api-types";
+import { AppError } from "@k8sd/lib/app-error.ts";
+import {
+  annotated,
+  argumentsPrefix,
+  clusterArguments,
+  isService,
+  splitArguments,
+  syntaxRemedy,
+  type WrittenArgument,
+} from "../../../core/config/arguments.ts";
+import { mergeClusterConfig } from "../../../core/config/merge.ts";
+import { type ClusterConfig, emptyClusterConfig, nodeServices } from "../../../core/config/types.ts";
+
+export interface RequestedChange {
+  /** Only the keys to change, in their stored form. */
+  readonly change: ClusterConfig;
+  /** Applied in order, after `change`. */
+  readonly edits?: readonly ArgumentEdit[] | undefined;
+  /** Allows a change that switches the encryption of Secrets off. */
+  readonly force?: boolean | undefined;
+}
+
+export interface NextConfig {
+  readonly config: ClusterConfig;
+  /** Whole sentences for the user. */
+  readonly warnings: readonly string[];
+}
+
+const encryptionArgument = "--encryption-provider-config";
+
+/** Computes the configuration after a request. Kind "invalid": the change is not allowed. */
+export function nextConfig(before: ClusterConfig, { change, edits = [], force = false }: RequestedChange): NextConfig {
+  let config = mergeClusterConfig(before, change);
+  const absent: string[] = [];
+  const merged = config;
+  for (const edit of edits) {
+    absent.push(...absentArguments(config, edit));
+    config = withEdit(config, edit);
+  }
+  if (!force) refuseLostEncryption(before, config);
+  return { config, warnings: [...droppedArguments(before, merged, config), ...absent] };
+}
+
+function argumentsOf({ annotations }: ClusterConfig, component: string): readonly WrittenArgument[] {
+  return splitArguments(annotations?.[argumentsPrefix + component] ?? "") ?? [];
+}
+
+function without(all: readonly WrittenArgument[], others: readonly WrittenArgument[]): readonly WrittenArgument[] {
+  return all.filter(({ name }) => !others.some((other) => other.name === name));
+}
+
+const textOf = (all: readonly WrittenArgument[]): string => all.map(({ text }) => text).join(" ");
+
+function givenIn({ component, action, arguments: text }: ArgumentEdit): readonly WrittenArgument[] {
+  const refused = (reason: string, remedy: string): AppError =>
+    new AppError("invalid", `cannot ${action} arguments of ${component}: ${reason}`, { remedy });
+  if (!isService(component)) {
+    throw refused("there is no such component", `The components are ${nodeServices.join(", ")}.`);
+  }
+  const given = splitArguments(text) ?? [];
+  if (given.length === 0) throw refused(`${JSON.stringify(text)} is not a list of arguments`, syntaxRemedy);
+  return given;
+}
+
+function withEdit(config: ClusterConfig, edit: ArgumentEdit): ClusterConfig {
+  const [old, given] = [argumentsOf(config, edit.component), givenIn(edit)];
+  // A replaced argument keeps its place, so that repeating a command changes nothing.
+  const replaced = old.map((known) => given.findLast(({ name }) => name === known.name) ?? known);
+  const next = edit.action === "add" ? [...replaced, ...without(given, old)] : without(old, given);
+  const annotations = { [argumentsPrefix + edit.component]: textOf(next) || "-" };
+  return mergeClusterConfig(config, { ...emptyClusterConfig(), annotations });
+}
+
+function absentArguments(config: ClusterConfig, edit: ArgumentEdit): readonly string[] {
+  if (edit.action === "add") return [];
+  const { component } = edit;
+  return without(givenIn(edit), argumentsOf(config, component)).map(
+    ({ name }) =>
+      `${name} is not in the annotation ${argumentsPrefix}${component}, so it was not removed. To delete a default argument, run 'k8s set args.${component}+=${name}=-'.`,
+  );
+}
+
+/** A new value of an annotation replaces all of its arguments, which people who only want to add one overlook. */
+function droppedArguments(before: ClusterConfig, merged: ClusterConfig, after: ClusterConfig): readonly string[] {
+  return annotated(before).flatMap(({ component }) => {
+    const kept = [...argumentsOf(merged, component), ...argumentsOf(after, component)];
+    const dropped = without(argumentsOf(before, component), kept);
+    if (dropped.length === 0) return [];
+    return [
+      `This change drops arguments of ${component}: ${textOf(dropped)}. To add arguments and keep the others, run 'k8s set args.${component}+=ARGUMENTS'.`,
+    ];
+  });
+}
+
+function refuseLostEncryption(before: ClusterConfig, after: ClusterConfig): void {
+  const fileOf = (config: ClusterConfig) => clusterArguments(config)["kube-apiserver"]?.[encryptionArgument];
+  const file = fileOf(before);
+  if (!file || fileOf(after)) return;
+  throw new AppError(
+    "invalid",
+    `prevented update of the arguments of kube-apiserver: the change drops ${encryptionArgument}=${file}, and encrypted Secrets cannot be read without it`,
+    {
+      field: "annotations",
+      remedy:
+        "To add arguments and keep the others, run 'k8s set args.kube-apiserver+=ARGUMENTS'. To switch the encryption off, make 'identity' the first provider of that file, rewrite all Secrets, and repeat this change with --force (API: \"force\": true).",
+    },
+  );
+}
