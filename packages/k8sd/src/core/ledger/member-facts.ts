@@ -5,6 +5,9 @@ import { nodeSubnet } from "../config/pod-ranges.ts";
 import type { ClusterConfig } from "../config/types.ts";
 import type { MemberRecord } from "./records.ts";
 
+/** A leaving member keeps its Pods until its drain ends, and its Pod subnet until it is removed. */
+export const runsPods = ({ state }: Pick<MemberRecord, "state">): boolean => state === "active" || state === "leaving";
+
 /** The addresses of the cluster's API servers. */
 export function apiServersOf(
   config: ClusterConfig | undefined,

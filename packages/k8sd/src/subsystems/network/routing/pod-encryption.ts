@@ -2,6 +2,7 @@ import type { KeyObject } from "node:crypto";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
+import { runsPods } from "../../../core/ledger/member-facts.ts";
 import { wireguardPrivateKey, wireguardPublicKey } from "../../../core/mesh/wireguard-key.ts";
 import type { Notices } from "../../../core/node/notices.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
@@ -99,7 +100,7 @@ export function wireguardPeers(
   return members.flatMap(({ id, state, addresses, podCidrs, meshPeer }) => {
     const address = addresses.find((theirs) => own.some((ours) => isV6(ours) === isV6(theirs)));
     const publicKey = meshPeer === undefined ? undefined : wireguardPublicKey(meshPeer);
-    if (id === selfId || state !== "active" || podCidrs.length === 0) return [];
+    if (id === selfId || !runsPods({ state }) || podCidrs.length === 0) return [];
     return address === undefined || publicKey === undefined ? [] : [{ publicKey, address, podCidrs }];
   });
 }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import type { Host } from "../../../core/host/host.ts";
+import { runsPods } from "../../../core/ledger/member-facts.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
 import type { PodEncryption } from "./pod-encryption.ts";
@@ -30,7 +31,7 @@ interface PresentRoute extends Route {
 /** Routes from this node to the Pods of the others. */
 export function wantedRoutes(selfId: string, members: readonly KnownMember[]): readonly Route[] {
   return members
-    .filter(({ id, state }) => id !== selfId && state === "active")
+    .filter((member) => member.id !== selfId && runsPods(member))
     .flatMap(({ podCidrs, addresses }) =>
       podCidrs.flatMap((to): Route[] => {
         const v6 = to.includes(":");

@@ -39,12 +39,12 @@ function aMember(id: keyof typeof keys, change: Partial<KnownMember> = {}): Know
   };
 }
 
-test("encrypted packets go to active nodes with Pods, at an address that both can use", () => {
+test("encrypted packets go to active and leaving nodes with Pods, at an address that both can use", () => {
   const members = [
     aMember("n1"),
     aMember("n2", { addresses: ["fd00::2"] }),
-    aMember("n3", { addresses: ["10.0.0.3"] }),
-    aMember("n3", { id: "leaving", state: "leaving" }),
+    aMember("n3", { addresses: ["10.0.0.3"], state: "leaving" }),
+    aMember("n3", { id: "joining", state: "joining" }),
     aMember("n3", { id: "without-pods", podCidrs: [] }),
   ];
   const publicKey = wireguardPublicKey(meshKey(keys.n2).peerId);

@@ -41,6 +41,11 @@ describe("routes to the Pods of other nodes", () => {
     ]);
   });
 
+  test("lead to a node while it is drained", () => {
+    const routes = wantedRoutes("n1", [aMember("n1"), aMember("n2", { state: "leaving" })]);
+    expect(routes.map(({ to }) => to)).toEqual(["10.1.2.0/24", "fd01::200/120"]);
+  });
+
   test("exist only for IP families in which the node has an address", () => {
     expect(wantedRoutes("n1", [aMember("n2", { addresses: ["10.0.0.2"] })])).toEqual([
       { family: "-4", to: "10.1.2.0/24", via: "10.0.0.2" },
