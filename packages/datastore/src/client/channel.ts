@@ -1,10 +1,17 @@
 import { readFileSync } from "node:fs";
-import { type ChannelCredentials, Client, type ClientDuplexStream, credentials, Metadata } from "@grpc/grpc-js";
+import {
+  type ChannelCredentials,
+  Client,
+  type ClientDuplexStream,
+  connectivityState,
+  credentials,
+  Metadata,
+} from "@grpc/grpc-js";
 import { urlHost } from "@k8sd/lib/address.ts";
 import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import { isIp } from "@k8sd/lib/ip.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
-import type { MessageFns } from "../gen/etcd.ts";
+import { type MessageFns, StatusRequest, StatusResponse } from "../gen/etcd.ts";
 import { grpcStatus } from "../protocol/enums.ts";
 import type { CallOptions } from "./datastore.ts";
 import { isFromLearner, toAppError } from "./errors.ts";
@@ -24,8 +31,16 @@ export interface EtcdClientOptions {
   /** More endpoints, used while those above do not answer. */
   readonly others?: () => readonly string[];
   readonly tls?: ClientTls;
-  /** For calls without their own. Default 5 s, like kube-apiserver's health check of its datastore. */
+  /** For calls without their own. Default 5 s, like kube-apiserver's health check, and more while the disk stalls. */
   readonly timeoutMs?: number;
+}
+
+export interface UnaryOptions extends CallOptions {
+  /**
+   * Without a timeout from the call or the client, the call outlasts a stall of the datastore's disk. A read may be sent again
+   * for that; a write is sent once.
+   */
+  readonly patient?: "read" | "write";
 }
 
 /** Sends calls to an endpoint that answers. */
@@ -36,13 +51,17 @@ export interface Channel {
     request: MessageFns<Q>,
     answer: MessageFns<A>,
     message: Q,
-    o?: CallOptions,
+    o?: UnaryOptions,
   ): Promise<A>;
   duplex<Q, A>(path: string, request: MessageFns<Q>, answer: MessageFns<A>): ClientDuplexStream<Q, A>;
   close(): void;
 }
 
 const defaultTimeoutMs = 5_000;
+/** Shorter than the default timeout of a command, so that its error names the datastore. */
+const longestStallMs = 60_000;
+/** A datastore reports its status from memory. */
+const statusMs = 1_000;
 /** After this time the first endpoint is preferred again. */
 const fallbackMs = 10_000;
 /** Pause before a request is repeated after an election. */
@@ -95,44 +114,19 @@ export function openChannel(options: EtcdClientOptions): Channel {
     movedAt = performance.now();
   }
 
-  function once<Q, A>(
-    client: Client,
-    path: string,
-    request: MessageFns<Q>,
-    answer: MessageFns<A>,
-    message: Q,
-    deadline: number,
-    signal: AbortSignal | undefined,
-  ): Promise<A> {
-    return new Promise<A>((resolve, reject) => {
-      const decode = (bytes: Buffer): A => answer.decode(bytes);
-      const call = client.makeUnaryRequest(
-        path,
-        encoder(request),
-        decode,
-        message,
-        new Metadata(),
-        { deadline },
-        (error, value) => {
-          signal?.removeEventListener("abort", cancel);
-          if (error || value === undefined) reject(error ?? new Error("empty answer"));
-          else resolve(value);
-        },
-      );
-      const cancel = () => call.cancel();
-      signal?.addEventListener("abort", cancel, { once: true });
-    });
-  }
-
   return {
     async unary(action, path, request, answer, message, call = {}) {
       call.signal?.throwIfAborted();
-      const deadline = Date.now() + (call.timeoutMs ?? options.timeoutMs ?? defaultTimeoutMs);
+      const timeoutMs = call.timeoutMs ?? options.timeoutMs;
+      const patient = timeoutMs === undefined ? call.patient : undefined;
+      const deadline = Date.now() + (patient ? longestStallMs : (timeoutMs ?? defaultTimeoutMs));
       for (let tried = 1; ; tried++) {
         const client = current();
+        using stall = patient && watchStall(client, call.signal);
         try {
-          return await once(client, path, request, answer, message, deadline, call.signal);
-        } catch (error) {
+          return await once(client, path, request, answer, message, deadline, stall?.signal ?? call.signal);
+        } catch (failure) {
+          const error = stall?.lateError() ?? failure;
           if (closed && !call.signal?.aborted) throw closedError(action, error);
           if (isLeaderChange(error) && Date.now() + electionMs < deadline) {
             await sleep(electionMs, call.signal ?? new AbortController().signal);
@@ -140,6 +134,8 @@ export function openChannel(options: EtcdClientOptions): Channel {
           }
           const refused = isUnavailable(error);
           if (refused || isLate(error)) moveOn(client);
+          // etcd ends a request after 7 s, also when its disk is only slow.
+          if (refused && patient === "read" && stall?.isStalled() && Date.now() < deadline) continue;
           // Retried only when the first endpoint certainly did not execute the request, so that it cannot run twice.
           if (!(refused && neverExecuted(error) && tried < all().length)) throw toAppError(action, error);
         }
@@ -159,6 +155,78 @@ export function openChannel(options: EtcdClientOptions): Channel {
       for (const client of clients.values()) client.close();
     },
   };
+}
+
+function once<Q, A>(
+  client: Client,
+  path: string,
+  request: MessageFns<Q>,
+  answer: MessageFns<A>,
+  message: Q,
+  deadline: number,
+  signal: AbortSignal | undefined,
+): Promise<A> {
+  return new Promise<A>((resolve, reject) => {
+    const decode = (bytes: Buffer): A => answer.decode(bytes);
+    const call = client.makeUnaryRequest(
+      path,
+      encoder(request),
+      decode,
+      message,
+      new Metadata(),
+      { deadline },
+      (error, value) => {
+        signal?.removeEventListener("abort", cancel);
+        if (error || value === undefined) reject(error ?? new Error("empty answer"));
+        else resolve(value);
+      },
+    );
+    const cancel = () => call.cancel();
+    signal?.addEventListener("abort", cancel, { once: true });
+  });
+}
+
+/**
+ * Ends a call after the default timeout, unless the endpoint is only stalled. Without a connection or a leader, waiting would
+ * only delay the error.
+ */
+function watchStall(client: Client, caller: AbortSignal | undefined) {
+  const begun = performance.now();
+  const end = new AbortController();
+  const forward = (): void => end.abort();
+  let stalled = false;
+  let late: Error | undefined;
+  const timer = setInterval(async () => {
+    stalled = await worksOnCalls(client);
+    if (stalled || end.signal.aborted) return;
+    const details = `Deadline exceeded after ${((performance.now() - begun) / 1000).toFixed(3)}s`;
+    late = Object.assign(new Error(details), { code: grpcStatus.deadlineExceeded, details });
+    end.abort();
+  }, defaultTimeoutMs);
+  caller?.addEventListener("abort", forward, { once: true });
+  return {
+    signal: end.signal,
+    isStalled: (): boolean => stalled,
+    /** The error of a call that this function has ended. */
+    lateError: (): Error | undefined => late,
+    [Symbol.dispose](): void {
+      clearInterval(timer);
+      caller?.removeEventListener("abort", forward);
+    },
+  };
+}
+
+async function worksOnCalls(client: Client): Promise<boolean> {
+  const isConnected = (): boolean => client.getChannel().getConnectivityState(false) === connectivityState.READY;
+  try {
+    if (!isConnected()) return false;
+    const path = "/etcdserverpb.Maintenance/Status";
+    const { leader } = await once(client, path, StatusRequest, StatusResponse, {}, Date.now() + statusMs, undefined);
+    return leader !== 0n;
+  } catch (error) {
+    // The disk may block the whole process. Keepalive pings close the connection to a machine that is gone.
+    return isLate(error) && isConnected();
+  }
 }
 
 function connect(endpoint: string, tls: ClientTls | undefined): Client {

@@ -26,11 +26,14 @@ export function createEtcdClient(options: EtcdClientOptions): Datastore {
     async range(range, call = {}) {
       const request = rangeRequest(range, call);
       const path = "/etcdserverpb.KV/Range";
-      return rangeResult(await channel.unary("read from", path, RangeRequest, RangeResponse, request, call));
+      const how = { ...call, patient: "read" } as const;
+      return rangeResult(await channel.unary("read from", path, RangeRequest, RangeResponse, request, how));
     },
     async txn(txn, call) {
       const request = txnRequest(txn);
-      return txnResult(await channel.unary("write to", "/etcdserverpb.KV/Txn", TxnRequest, TxnResponse, request, call));
+      const onlyReads = [...request.success, ...request.failure].every((op) => op.request?.$case === "requestRange");
+      const how = { ...call, patient: onlyReads ? "read" : "write" } as const;
+      return txnResult(await channel.unary("write to", "/etcdserverpb.KV/Txn", TxnRequest, TxnResponse, request, how));
     },
     watch: (range, watch) => watchRange(channel, range, { ...watch, signal: untilClosed(watch.signal) }),
     lease: (ttlSeconds, signal) => keepLease(channel, ttlSeconds, untilClosed(signal)),

@@ -23,7 +23,7 @@ export async function keepLease(channel: Channel, ttlSeconds: number, signal: Ab
     LeaseGrantRequest,
     LeaseGrantResponse,
     { ttl: ttlSeconds, id: 0n },
-    { signal },
+    { signal, patient: "write" },
   );
   const { id, ttl } = grant;
   const lost = new AbortController();

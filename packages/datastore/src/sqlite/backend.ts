@@ -26,8 +26,9 @@ export function createSqliteBackend(options: SqliteOptions, { log, broken }: Bac
   const wal = openWal(db, log);
   const { durable, batch, ...store } = createStore(db, reader);
   const watches = createWatchHub(durable);
-  const queue = createCommitQueue({ store, wal, log, published: watches.publish, broken });
-  const leases = createLeases({ db, batch, queue, log, now: () => performance.now() });
+  const now = (): number => performance.now();
+  const queue = createCommitQueue({ store, wal, log, now, published: watches.publish, broken });
+  const leases = createLeases({ db, batch, queue, log, now });
   const compactor = createCompactor({ db, durable, batch, queue, log });
   compactor.resume();
   log.info({ revision: durable.revision(), compactRevision: durable.compactRevision() }, "Opened datastore");
@@ -36,7 +37,10 @@ export function createSqliteBackend(options: SqliteOptions, { log, broken }: Bac
     clusterId: durable.clusterId,
     memberId: durable.memberId,
     revision: durable.revision,
-    read: (run) => run(durable),
+    read(run) {
+      queue.noteRead();
+      return run(durable);
+    },
     batch,
     submit: queue.submit,
     watches,

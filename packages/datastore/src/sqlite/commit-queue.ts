@@ -10,6 +10,8 @@ export interface CommitQueueDeps {
   readonly store: Pick<Store, "runBatch" | "pinReaders" | "releaseReaders" | "markBroken">;
   readonly wal: Pick<Wal, "sync" | "syncBlocking" | "isFast" | "needsCheckpoint" | "checkpoint">;
   readonly log: Logger;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
   /** Called with the changes of a commit before its callers are answered. */
   readonly published: (changes: readonly Change[]) => void;
   /** Called when memory and disk may differ: the process must restart. */
@@ -18,11 +20,15 @@ export interface CommitQueueDeps {
 
 /**
  * Group commit: jobs that arrive while a batch is synced share the next transaction and its sync. Callers are answered after
- * the sync; until then readers see the previous state. On a fast disk a single write is synced on the event loop, because a
- * round trip to a worker thread takes as long as the disk.
+ * the sync; until then readers see the previous state.
+ *
+ * The sync runs on a worker thread, so that reads continue while the disk stalls. Only a bulk load, in which one client writes
+ * without a pause and nobody reads, is synced on the event loop: on a fast disk, the round trip to the thread takes as long as the sync.
  */
 export interface CommitQueue {
   submit<T>(run: () => T): Promise<T>;
+  /** Reports a read, which ends a bulk load. */
+  noteRead(): void;
   /** Runs between two commits; later commits wait for it. */
   runExclusive(run: () => Promise<void>): Promise<void>;
   /** Rejects new work and waits for queued work. */
@@ -48,13 +54,17 @@ interface Outcome {
 
 /** Bounds how long a batch blocks the event loop: about 5 ms. */
 const maxBatch = 128;
+/** A bulk load begins after more single writes in a row than a command or a controller makes. */
+const bulkLoad = { writes: 16, longestPauseMs: 5, withoutReadsMs: 1_000 };
 
-export function createCommitQueue({ store, wal, log, published, broken }: CommitQueueDeps): CommitQueue {
+export function createCommitQueue({ store, wal, log, now, published, broken }: CommitQueueDeps): CommitQueue {
   let queue: Job[] = [];
   const exclusive: ExclusiveJob[] = [];
   let busy = false;
   let closed = false;
-  let lastWasShared = false;
+  let writesInARow = 0;
+  let answeredAt = Number.NEGATIVE_INFINITY;
+  let readAt = Number.NEGATIVE_INFINITY;
   let idle: (() => void) | undefined;
 
   const schedule = () => {
@@ -63,16 +73,19 @@ export function createCommitQueue({ store, wal, log, published, broken }: Commit
     setImmediate(() => void flush());
   };
 
+  const isUninterrupted = (at: number): boolean =>
+    at - answeredAt <= bulkLoad.longestPauseMs && at - readAt >= bulkLoad.withoutReadsMs;
+
   async function flush(): Promise<void> {
     const jobs = queue.length > maxBatch ? queue.splice(0, maxBatch) : queue;
     if (jobs === queue) queue = [];
     const outcome: Outcome = { answers: [], changes: [] };
-    const single = jobs.length === 1 && !lastWasShared && wal.isFast();
-    lastWasShared = jobs.length > 1;
+    writesInARow = jobs.length === 1 && isUninterrupted(now()) ? writesInARow + 1 : 0;
     try {
-      if (single) commitBlocking(jobs, outcome);
+      if (writesInARow >= bulkLoad.writes && wal.isFast()) commitBlocking(jobs, outcome);
       else await commit(jobs, outcome);
       for (const answer of outcome.answers) answer();
+      answeredAt = now();
       if (wal.needsCheckpoint()) {
         // Sends the answers before the checkpoint blocks the event loop.
         await nextTurn();
@@ -157,6 +170,9 @@ export function createCommitQueue({ store, wal, log, published, broken }: Commit
         queue.push({ run, resolve, reject });
         schedule();
       });
+    },
+    noteRead() {
+      readAt = now();
     },
     runExclusive(run) {
       if (closed) return Promise.reject(etcdErrors.stopped());

@@ -10,10 +10,11 @@ const change: Change = {
 };
 
 /** Records the calls. The test decides when a sync ends. */
-function setUp({ fastDisk = false, longLog = false, changes = [change] } = {}) {
+function setUp({ fastDisk = false, longLog = false, syncsAtOnce = false, changes = [change] } = {}) {
   const calls: string[] = [];
   const syncs: { readonly done: () => void; readonly fail: (error: Error) => void }[] = [];
   const broken = vi.fn();
+  const clock = { now: 0 };
   let failure: Error | undefined;
   const queue = createCommitQueue({
     store: {
@@ -27,7 +28,7 @@ function setUp({ fastDisk = false, longLog = false, changes = [change] } = {}) {
       markBroken: () => void calls.push("mark broken"),
     },
     wal: {
-      sync: () => new Promise((done, fail) => void syncs.push({ done, fail })),
+      sync: () => new Promise((done, fail) => (syncsAtOnce ? done() : void syncs.push({ done, fail }))),
       syncBlocking() {
         calls.push("sync");
         if (failure) throw failure;
@@ -37,6 +38,7 @@ function setUp({ fastDisk = false, longLog = false, changes = [change] } = {}) {
       checkpoint: async () => void calls.push("checkpoint"),
     },
     log: pino({ enabled: false }),
+    now: () => clock.now,
     published: (all) => void calls.push(all.length === 1 ? "published" : `published ${all.length}`),
     broken,
   });
@@ -47,7 +49,12 @@ function setUp({ fastDisk = false, longLog = false, changes = [change] } = {}) {
   const failNextSync = (error: Error) => {
     failure = error;
   };
-  return { queue, calls, broken, sync, syncs, failNextSync };
+  /** Writes one after the other, and counts the syncs on the event loop. */
+  const write = async (times: number) => {
+    for (let time = 0; time < times; time++) await queue.submit(() => time);
+    return { blocking: calls.splice(0).filter((call) => call === "sync").length };
+  };
+  return { queue, calls, clock, broken, sync, syncs, failNextSync, write };
 }
 
 describe("commit queue", () => {
@@ -144,23 +151,37 @@ describe("commit queue", () => {
     await closed;
   });
 
-  test("syncs a single write on the event loop if the disk is fast", async () => {
-    const { queue, calls, sync, syncs } = setUp({ fastDisk: true });
-    expect(await queue.submit(() => 1)).toBe(1);
-    expect(calls).toEqual(["batch", "sync", "published"]);
-    const both = Promise.all([queue.submit(() => 2), queue.submit(() => 3)]);
+  test("syncs a single write on a thread also on a fast disk, so that a stall does not block reads", async () => {
+    const { queue, calls, sync } = setUp({ fastDisk: true });
+    const written = queue.submit(() => 1);
     (await sync(1))?.done();
-    expect(await both).toEqual([2, 3]);
-    // After a shared batch the next write is synced on a thread too.
-    const next = queue.submit(() => 4);
-    (await sync(2))?.done();
-    expect(await next).toBe(4);
-    expect(await queue.submit(() => 5)).toBe(5);
-    expect(syncs.length).toBe(2);
+    expect(await written).toBe(1);
+    expect(calls).toEqual(["pin", "batch", "release", "published"]);
+  });
+
+  test("syncs a bulk load on the event loop only if the disk is fast", async () => {
+    for (const fastDisk of [true, false]) {
+      const { write } = setUp({ fastDisk, syncsAtOnce: true });
+      expect(await write(20)).toEqual({ blocking: fastDisk ? 4 : 0 });
+    }
+  });
+
+  test("ends a bulk load at a pause, a shared batch or a read", async () => {
+    const { queue, clock, write } = setUp({ fastDisk: true, syncsAtOnce: true });
+    await write(20);
+    clock.now += 6;
+    expect(await write(17)).toEqual({ blocking: 1 });
+    await Promise.all([queue.submit(() => 1), queue.submit(() => 2)]);
+    expect(await write(16)).toEqual({ blocking: 1 });
+    queue.noteRead();
+    expect(await write(100)).toEqual({ blocking: 0 });
+    clock.now += 1_000;
+    expect(await write(17)).toEqual({ blocking: 1 });
   });
 
   test("marks the store as broken after a failed sync on the event loop", async () => {
-    const { queue, calls, broken, failNextSync } = setUp({ fastDisk: true });
+    const { queue, calls, broken, failNextSync, write } = setUp({ fastDisk: true, syncsAtOnce: true });
+    await write(20);
     failNextSync(new Error("EIO"));
     await expect(queue.submit(() => 1)).rejects.toThrow("server stopped");
     expect(calls).toEqual(["batch", "sync", "mark broken"]);

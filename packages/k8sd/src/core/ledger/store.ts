@@ -33,8 +33,6 @@ export interface LedgerStore {
   swap(guards: readonly Guard[], writes: readonly Write[], signal: AbortSignal): Promise<Revision | undefined>;
 }
 
-/** A healthy datastore answers in milliseconds. One without quorum must not block a caller for long. */
-const timeoutMs = 5_000;
 /** Enough for many conflicts in a row: fifty nodes that join at once take one second. */
 const contentionMs = 20_000;
 
@@ -48,27 +46,27 @@ const putOrDelete = ({ key, value }: Write): Op =>
 export function createLedgerStore(datastore: Pick<Datastore, "range" | "txn">): LedgerStore {
   return {
     read: async <T>(key: string, signal: AbortSignal) => {
-      const { kvs } = await datastore.range({ key }, { signal, timeoutMs });
+      const { kvs } = await datastore.range({ key }, { signal });
       return kvs[0] && storedOf<T>(kvs[0]);
     },
     readAll: async (keys, signal) => {
       const success = keys.map((key): Op => ({ op: "range", range: { key } }));
-      const { results } = await datastore.txn({ success }, { signal, timeoutMs });
+      const { results } = await datastore.txn({ success }, { signal });
       return results.map((result) => {
         const kv = result.op === "range" ? result.kvs[0] : undefined;
         return kv && storedOf(kv);
       });
     },
     list: async <T>(prefix: string, signal: AbortSignal) => {
-      const { kvs } = await datastore.range({ prefix }, { signal, timeoutMs });
+      const { kvs } = await datastore.range({ prefix }, { signal });
       return kvs.map((kv) => storedOf<T>(kv));
     },
     keys: async (prefix, signal) => {
-      const { kvs } = await datastore.range({ prefix }, { keysOnly: true, signal, timeoutMs });
+      const { kvs } = await datastore.range({ prefix }, { keysOnly: true, signal });
       return kvs.map(({ key }) => Buffer.from(key).toString("utf8"));
     },
     write: async (writes, signal) => {
-      await datastore.txn({ success: writes.map(putOrDelete) }, { signal, timeoutMs });
+      await datastore.txn({ success: writes.map(putOrDelete) }, { signal });
     },
     swap: async (guards, writes, signal) => {
       const { succeeded, revision } = await datastore.txn(
@@ -76,7 +74,7 @@ export function createLedgerStore(datastore: Pick<Datastore, "range" | "txn">): 
           compare: guards.map(({ key, seen }) => ({ key, target: "mod", is: "=", to: seen?.revision ?? 0 })),
           success: writes.map(putOrDelete),
         },
-        { signal, timeoutMs },
+        { signal },
       );
       return succeeded ? revision : undefined;
     },

@@ -26,7 +26,6 @@ export interface ChangesOptions {
 const range = { from: clusterKey, end: `${membersPrefix.slice(0, -1)}0` };
 /** An unavailable datastore returns within seconds, or an administrator has to act. */
 const retryMs = 500;
-const timeoutMs = 5_000;
 
 /** Delivers changes until the signal is aborted or the client is closed. When changes were missed or compacted, a new snapshot follows. */
 export async function* ledgerChanges(
@@ -59,7 +58,7 @@ async function readSnapshot(
   signal: AbortSignal,
 ): Promise<LedgerChange | undefined> {
   try {
-    const { kvs, revision } = await datastore.range(range, { signal, timeoutMs });
+    const { kvs, revision } = await datastore.range(range, { signal });
     return { kind: "snapshot", revision, ...contentOf(kvs), forgotten: [] };
   } catch (error) {
     if (signal.aborted) return undefined;
