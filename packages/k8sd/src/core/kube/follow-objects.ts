@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isKind } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
-import type { KubeClient } from "./kube-client.ts";
+import type { KubeClient, WatchOptions } from "./kube-client.ts";
 import type { KubeObject, Resource } from "./resources.ts";
 
 /** Enough for the Pods of a large cluster. */
@@ -15,6 +15,7 @@ const reopenMs = 200;
  * Follows all objects of a type until the signal or an error.
  * @param reduce returns what is kept of an object; undefined to leave it out
  * @param seen is called with the kept parts, by `NAMESPACE/NAME`, after each change
+ * @param fieldSelector default: all objects
  */
 export async function followObjects<T extends KubeObject, Kept>(
   kube: Pick<KubeClient, "list" | "watch">,
@@ -22,7 +23,9 @@ export async function followObjects<T extends KubeObject, Kept>(
   reduce: (object: T) => Kept | undefined,
   seen: (objects: ReadonlyMap<string, Kept>) => void,
   signal: AbortSignal,
+  fieldSelector = "",
 ): Promise<never> {
+  const options = { signal, ...(fieldSelector === "" ? {} : { fieldSelector }) };
   for (;;) {
     const objects = new Map<string, Kept>();
     /** @returns false when nothing changed in what is kept */
@@ -34,10 +37,10 @@ export async function followObjects<T extends KubeObject, Kept>(
       else objects.set(key, kept);
       return true;
     };
-    const { items, resourceVersion } = await kube.list(resource, { signal, deadlineMs: listMs, pageSize });
+    const { items, resourceVersion } = await kube.list(resource, { ...options, deadlineMs: listMs, pageSize });
     for (const object of items) take(object);
     seen(objects);
-    await followFrom(resourceVersion, { kube, resource, signal }, (object, isDeleted) => {
+    await followFrom(resourceVersion, { kube, resource, options }, (object, isDeleted) => {
       if (take(object, isDeleted)) seen(objects);
     });
   }
@@ -46,17 +49,21 @@ export async function followObjects<T extends KubeObject, Kept>(
 /** Resolves when the API server does not have the changes any more. */
 async function followFrom<T extends KubeObject>(
   first: string,
-  { kube, resource, signal }: { kube: Pick<KubeClient, "watch">; resource: Resource<T>; signal: AbortSignal },
+  {
+    kube,
+    resource,
+    options,
+  }: { kube: Pick<KubeClient, "watch">; resource: Resource<T>; options: Omit<WatchOptions, "resourceVersion"> },
   changed: (object: T, isDeleted: boolean) => void,
 ): Promise<void> {
   let resourceVersion = first;
   try {
     for (;;) {
-      for await (const { type, object } of kube.watch(resource, { resourceVersion, signal })) {
+      for await (const { type, object } of kube.watch(resource, { ...options, resourceVersion })) {
         resourceVersion = object.metadata?.resourceVersion ?? resourceVersion;
         if (type !== "BOOKMARK") changed(object, type === "DELETED");
       }
-      await sleep(reopenMs, signal);
+      await sleep(reopenMs, options.signal);
     }
   } catch (error) {
     if (!isKind(error, "conflict")) throw error;

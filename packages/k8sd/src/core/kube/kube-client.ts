@@ -26,6 +26,7 @@ export interface KubeList<T extends KubeObject> {
 
 export interface WatchOptions {
   readonly resourceVersion: string;
+  readonly fieldSelector?: string;
   readonly signal: AbortSignal;
 }
 
@@ -115,10 +116,10 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
 
   async function* watch<T extends KubeObject>(
     resource: Resource<T>,
-    { resourceVersion, signal }: WatchOptions,
+    { resourceVersion, fieldSelector, signal }: WatchOptions,
   ): AsyncGenerator<Change<T>> {
     const options = { watch: "1", allowWatchBookmarks: "true", timeoutSeconds: String(watchSeconds), resourceVersion };
-    const path = `${resourcePath(resource, {})}${query(options)}`;
+    const path = `${resourcePath(resource, {})}${query({ ...options, fieldSelector })}`;
     const what = `watch ${resource.plural}`;
     const deadlineMs = watchSeconds * 1000 + defaultDeadlineMs;
     for await (const line of transport.lines({ what, method: "GET", path, signal, deadlineMs })) {

@@ -1,4 +1,5 @@
 import type { Core } from "../../core/core.ts";
+import { createLedger } from "../../core/ledger/ledger.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
@@ -17,6 +18,7 @@ import { announceLeave } from "./leave/announce.ts";
 import { createLeaveExecutors } from "./leave/executors.ts";
 import { leaveOperation, storedLeave } from "./leave/plan.ts";
 import { pollMembers } from "./poll-members.ts";
+import { registerDeletedNode } from "./register-deleted-node.ts";
 import { createRemoveExecutors } from "./remove/executors.ts";
 import { finishRemovals } from "./remove/finish-removals.ts";
 import { removeOperation } from "./remove/plan.ts";
@@ -56,6 +58,23 @@ export function createMembership(
     api.deadNodes.controller(member.node.nodeId),
   ];
 
+  const keepRegistered = ({ node, isControlPlane, datastore, kubeAs }: Member): Controller =>
+    registerDeletedNode({
+      self: core.self,
+      kube: kubeAs("kubelet"),
+      isActive: async (signal) => {
+        const own = isControlPlane
+          ? await createLedger(await datastore()).member(node.nodeId, signal)
+          : await (await core.controlPlane()).membership(signal);
+        return own?.state === "active";
+      },
+      isBusy: core.isBusy,
+      services: core.host.services,
+      notices,
+      log: core.log,
+      now: () => performance.now(),
+    });
+
   return {
     api,
     routes: [...bootstrapRoutes(api), ...joinTokenRoutes(api), ...memberRoutes(api)],
@@ -72,6 +91,7 @@ export function createMembership(
     controllers: [api.invitations.controller],
     memberControllers: (member) => [
       checkOwnMembership(core.self, { members, notices, link: core.link, removed: wasRemoved }),
+      member.node.kubernetes && member.afterApiServer(keepRegistered(member)),
       ...(member.isControlPlane
         ? onControlPlane(member)
         : [pollMembers(member.node, core), member.node.kubernetes && followApiServers(member.node, core)]),
