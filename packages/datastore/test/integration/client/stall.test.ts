@@ -27,6 +27,7 @@ async function stalling({ leader = 1n, error = null as object | null } = {}) {
   let requests = 0;
   const respondWith = (bytes: Uint8Array) => async (_call: unknown, respond: Respond) => {
     if (++requests > 1) return respond(null, bytes);
+    if (leader === 0n) return;
     await delay(stallMs);
     respond(error, bytes);
   };
