@@ -9,6 +9,7 @@ import type { Host, HostSnapshot } from "../../../hosts/types.ts";
 import { createNode, createNodeNetwork } from "../../../node.ts";
 import { stagedForTests } from "../../../stage.ts";
 import { joins, joinToken } from "../join/nodes.ts";
+import { fieldOf } from "../join/pods.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -96,14 +97,30 @@ describe.skipIf(reason !== undefined)("removal of a worker with Pods", () => {
   const placed = async (): Promise<string[]> =>
     (await kubectl(founder, "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].spec.nodeName}")).split(" ");
 
-  test("respects the disruption budget while draining, and cleans up the worker", async () => {
+  test("does not follow from 'kubectl delete node': the worker registers again and keeps its Pods", async () => {
+    const pods = () => kubectl(founder, "get", "pods", "-l", "app=web", "-o", "name");
+    const running = await pods();
+    await kubectl(founder, "delete", "node", "w1");
+    await kubectl(founder, "wait", "node/w1", "--for=create", "--timeout=60s");
+    await expect.poll(() => fieldOf(founder, "node", "w1", ".spec.podCIDR"), { timeout: 60_000 }).toBe("10.1.1.0/24");
+    const labels: unknown = JSON.parse(await fieldOf(founder, "node", "w1", ".metadata.labels"));
+    expect(labels).toMatchObject({ "node-role.kubernetes.io/worker": "", "k8sd.io/role": "worker" });
+    await becomesReady(worker);
+    await kubectl(founder, "wait", "pods", "-l", "app=web", "--for=condition=Ready", "--timeout=60s");
+    expect(await pods()).toBe(running);
+  });
+
+  test("respects the disruption budget and keeps the Pods reachable while draining, and cleans up the worker", async () => {
     expect(await placed()).toEqual(["w1", "w1"]);
     let fewest = Number.POSITIVE_INFINITY;
     let over = false;
+    let unreachable = false;
     const watching = (async () => {
       while (!over) {
         const ready = await kubectl(founder, "get", "deployment", "web", "-o", "jsonpath={.status.availableReplicas}");
         fewest = Math.min(fewest, Number(ready || 0));
+        const { stdout: route } = await founder.run("ip", "route", "show", "10.1.1.0/24");
+        unreachable ||= route === "" && (await placed()).includes("w1");
       }
     })();
     const result = await k8s(founder, ["remove-node", "w1"]);
@@ -112,6 +129,7 @@ describe.skipIf(reason !== undefined)("removal of a worker with Pods", () => {
     expect(result.exitCode, result.stderr).toBe(0);
     expect(result.stderr).toContain("Drain the node");
     expect(fewest).toBeGreaterThanOrEqual(1);
+    expect(unreachable).toBe(false);
     await kubectl(founder, "rollout", "status", "deployment/web", "--timeout=120s");
     expect(await placed()).toEqual([founder.name, founder.name]);
     await expectAgreement([founder]);
