@@ -34,6 +34,8 @@ export interface BackendsDeps {
 
 /** After this many probes without any answer the machine is probably gone, and its open connections would hang. */
 const silentProbes = 3;
+/** Interval of the probes of a removed backend that still has connections. */
+const removedCheckMs = 2_000;
 
 /** Tracks which API servers are reachable, from the connections of clients and from probes. */
 export function createBackends(times: BackendTimes, deps: BackendsDeps) {
@@ -99,10 +101,22 @@ export function createBackends(times: BackendTimes, deps: BackendsDeps) {
   function drop(backend: Backend): void {
     backend.current = false;
     clearTimeout(backend.timer);
-    backend.timer = setTimeout(() => {
+    const grace = setTimeout(() => {
       backends.delete(backend.endpoint.text);
       closeConnections(backend);
     }, times.graceMs).unref();
+    backend.timer = grace;
+    cutOffWhenSilent(backend, () => backend.timer === grace && backend.relays.size > 0 && !stopped);
+  }
+
+  /** The old address of a control plane is often removed during the grace period, and connections to it would hang. */
+  function cutOffWhenSilent(backend: Backend, isInGrace: () => boolean): void {
+    setTimeout(async () => {
+      if (!isInGrace()) return;
+      const isSilent = await deps.probe(backend.endpoint).then(() => false, isSilence);
+      if (isSilent && isInGrace()) cutOff(backend);
+      cutOffWhenSilent(backend, isInGrace);
+    }, removedCheckMs).unref();
   }
 
   function add(endpoint: Endpoint): void {

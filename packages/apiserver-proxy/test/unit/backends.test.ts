@@ -45,6 +45,24 @@ describe("backends", () => {
     },
   );
 
+  test("closes the connections to a removed API server as soon as its address is gone", async () => {
+    let isGone = false;
+    const probe = async ({ host }: Endpoint) => {
+      if (isGone && host === one.host) throw Object.assign(new Error("no route"), { code: "EHOSTUNREACH" });
+    };
+    const backends = createBackends(times, { log: pino({ level: "silent" }), probe });
+    backends.set([one]);
+    const close = vi.fn();
+    backends.all()[0]?.relays.add({ close });
+    backends.set([two]);
+    await vi.advanceTimersByTimeAsync(10_000);
+    expect(close).not.toHaveBeenCalled();
+    isGone = true;
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(close).toHaveBeenCalledOnce();
+    backends.stop();
+  });
+
   test.each([
     ["an hour", 3_600_000],
     ["a year", 365 * 86_400_000],

@@ -8,7 +8,7 @@ import { createAddressExecutors } from "./executors.ts";
 import { followAddress } from "./follow-address.ts";
 import { createMoves } from "./move-member.ts";
 import { setAddressOperation } from "./plan.ts";
-import { reconnectEtcd } from "./reconnect-etcd.ts";
+import { reconnectServices } from "./reconnect-services.ts";
 import { reportOwnAddress } from "./report-own-address.ts";
 import { addressRoutes } from "./routes.ts";
 import { createSetAddress } from "./set-address.ts";
@@ -25,7 +25,7 @@ export function createAddress(core: Core, uses: { readonly recovery: Recovery })
         executors: createAddressExecutors(core),
       }),
     ],
-    controllers: [followAddress(core, own.start), reconnectEtcd(core, () => readSockets("tcp", "connected"))],
+    controllers: [followAddress(core, own.start), reconnectServices(core, () => readSockets("tcp", "connected"))],
     memberControllers: ({ node, isControlPlane, datastore }) => [
       isControlPlane && reportOwnAddress(node, core),
       isControlPlane &&

@@ -68,6 +68,8 @@ export function newAddress(
   return found && { address: found.address, certain: isNear(found) && onRoute(found) };
 }
 
+export const peerAdvice = "If the control planes have new addresses too, add '--peer NAME=ADDRESS' for one of them";
+
 /** Says that the machine does not have the node's address, and what to do when it does not come back. */
 export function missingAddress(
   { spec, home }: Pick<LocalNode, "spec" | "home">,
@@ -79,5 +81,7 @@ export function missingAddress(
   const verb = home?.nic === undefined ? "has" : "does not have";
   const others = usableAddresses(interfaces).map(({ address, nic }) => `${address} (${nic})`);
   const choice = others.length === 0 ? "" : `; this machine has ${others.join(", ")}`;
-  return `${where} ${verb} the node's address ${own}, and k8sd waits for it. If it changed for good, run 'k8s set-address ADDRESS'${choice}`;
+  // A worker gets the certificates for its new address from a control plane.
+  const peer = spec.role === "worker" ? `. ${peerAdvice}` : "";
+  return `${where} ${verb} the node's address ${own}, and k8sd waits for it. If it changed for good, run 'k8s set-address ADDRESS'${choice}${peer}`;
 }

@@ -14,6 +14,7 @@ import type { IdentityStore } from "../../core/node-db/identity.ts";
 import type { Executors, StepContext } from "../../core/operations/plan.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
 import { readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
+import { peerAdvice } from "./choose-new-address.ts";
 import type { AddressInput, AddressStep } from "./plan.ts";
 import { type TellDeps, tellCluster, tellPeers } from "./record-address.ts";
 
@@ -37,7 +38,7 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
       const link = await deps.link(input);
       if (link === undefined)
         throw new AppError("unavailable", "cannot ask for certificates: no control plane is known");
-      const { pki } = await link.ask("moveMember", await moveRequest(input), context.signal);
+      const { pki } = await link.ask("moveMember", await moveRequest(input), context.signal).catch(withPeerAdvice);
       return addressRows(input).flatMap((row) => {
         const content = pki[`${row.name}-crt`];
         return content === undefined ? [] : [{ path: certificateFile(input, row, "crt"), content, mode: 0o600 }];
@@ -183,6 +184,14 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
       return undefined;
     };
   }
+}
+
+function withPeerAdvice(error: unknown): never {
+  if (!(error instanceof AppError) || error.details.unreachable !== true) throw error;
+  throw new AppError(error.kind, error.message, {
+    details: error.details,
+    remedy: `${peerAdvice}. Otherwise: ${error.remedy}`,
+  });
 }
 
 async function moveRequest(input: LocalNode) {

@@ -129,6 +129,11 @@ describe("the address after a start", () => {
     );
   });
 
+  test("is reported with --peer on a worker, whose control planes may have moved too", () => {
+    const spec = { ...before.spec, role: "worker" } as const;
+    expect(missingAddress({ spec, home }, [loopback])).toContain("add '--peer NAME=ADDRESS'");
+  });
+
   test("is recorded with its interface", () => {
     const dual = nic("eth0", "fe80::1", "192.0.2.10", "2001:db8::10");
     expect(homeOf(["192.0.2.10", "2001:db8::10"], [loopback, wide, dual])).toEqual({

@@ -1,20 +1,22 @@
 import { describe, expect, test } from "vitest";
-import { type ReconnectDeps, reconnectEtcd } from "../../../../src/subsystems/address/reconnect-etcd.ts";
+import { type ReconnectDeps, reconnectServices } from "../../../../src/subsystems/address/reconnect-services.ts";
 
-/** A control plane at 10.0.0.2 with a connection from 10.0.0.1 to this port. */
-function node(remotePort = 2380) {
-  const state = { addresses: ["10.0.0.1", "10.0.0.2"], isBusy: false, restarts: 0, reads: 0 };
-  const spec = { role: "control-plane", addresses: ["10.0.0.2"], datastore: { engine: "etcd", peerPort: 2380 } };
+/** A node at 10.0.0.2 with a connection from 10.0.0.1 to this port. */
+function node(remotePort = 2380, role = "control-plane") {
+  const state = { addresses: ["10.0.0.1", "10.0.0.2"], isBusy: false, restarts: 0, restarted: "", reads: 0 };
+  const spec = { role, securePort: 6443, addresses: ["10.0.0.2"], datastore: { engine: "etcd", peerPort: 2380 } };
   const deps = {
     host: {
       interfaces: () => [{ addresses: state.addresses.map((address) => ({ address })) }],
-      services: { restart: async () => void state.restarts++ },
+      services: {
+        restart: async (name: string) => void Object.assign(state, { restarts: state.restarts + 1, restarted: name }),
+      },
     },
-    active: () => ({ node: { spec } }),
+    active: () => ({ node: { spec, kubernetes: true } }),
     isBusy: () => state.isBusy,
     log: { warn: () => {} },
   };
-  const controller = reconnectEtcd(deps as unknown as ReconnectDeps, async () => {
+  const controller = reconnectServices(deps as unknown as ReconnectDeps, async () => {
     state.reads++;
     return [{ localAddress: "10.0.0.1", remotePort }];
   });
@@ -25,13 +27,17 @@ function node(remotePort = 2380) {
   };
 }
 
-describe("reconnectEtcd", () => {
+describe("reconnectServices", () => {
   test("restarts etcd once when the source address of a peer connection is removed", async () => {
     const run = node();
     await run();
     expect(await run()).toMatchObject({ restarts: 0, reads: 1 });
     await run({ addresses: ["10.0.0.2"] });
-    expect(await run()).toMatchObject({ restarts: 1, reads: 2 });
+    expect(await run()).toMatchObject({ restarts: 1, restarted: "etcd", reads: 2 });
+  });
+
+  test("restarts the API server proxy of a worker", async () => {
+    expect(await node(6443, "worker")({ addresses: ["10.0.0.2"] })).toMatchObject({ restarted: "k8s-apiserver-proxy" });
   });
 
   test("ignores connections to other ports", async () => {
