@@ -22,6 +22,8 @@ export const datastoreCopy = z.object({
   engine: z.enum(["sqlite", "etcd", "external"]),
   /** Last entry of the log; absent without a log. */
   log: z.object({ term: z.number(), index: z.number() }).optional(),
+  /** Why etcd cannot use this copy; absent when it can. */
+  loss: z.string().optional(),
   /** True when the datastore has a quorum. */
   quorum: z.boolean(),
   /** True while the data is being replaced with another control plane's copy. */

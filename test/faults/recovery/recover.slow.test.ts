@@ -21,7 +21,7 @@ const input = aBootstrapInput({ kubernetes: false });
 const ids = { nodeId: "", clusterId: "", backup: "" };
 const recovery = { id: "", by: "", term: 0, index: 0, at: 0 };
 const recover = planRecover({ ...ids, before: input, after: input, epoch: 2, recovery }, {}, "generated");
-const rejoin = planRejoin({ ...ids, after: input }, "generated");
+const rejoin = planRejoin({ ...ids, after: input }, "Yield", "generated");
 
 const cases = (steps: readonly { readonly title: string }[]) =>
   victims.flatMap((victim) => steps.map(({ title }, step) => ({ title: title.replace(/ \d+$/, ""), step, victim })));

@@ -10,6 +10,7 @@ import { type Actor, recordAudit } from "../../core/node-db/record-audit.ts";
 import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import type { ControlPlanePeers } from "../../core/peers/control-planes.ts";
+import type { FindDataLoss } from "./find-data-loss.ts";
 import { planRecover, type RecoverInput } from "./plan.ts";
 import { planRecovery, type Survey } from "./survey.ts";
 
@@ -18,6 +19,7 @@ export interface RecoveryDeps {
   /** This node's membership; throws before a bootstrap or join. */
   readonly member: () => Self;
   readonly copies: ControlPlanePeers;
+  readonly findLoss: FindDataLoss;
   readonly audit: Pick<Audit, "record">;
   readonly runner: Pick<Runner, "find" | "start" | "abandon">;
   readonly now: () => number;
@@ -36,8 +38,14 @@ export type Recovery = ReturnType<typeof createRecoveryApi>;
 
 /** Recovers a cluster that has lost its quorum. */
 export function createRecoveryApi(deps: RecoveryDeps) {
+  async function ownCopy(self: Self, signal: AbortSignal): Promise<DatastoreCopy> {
+    const copy = await deps.copies.own(self, signal);
+    const loss = copy.engine === "etcd" && !copy.quorum ? await deps.findLoss(signal) : undefined;
+    return loss === undefined ? copy : { ...copy, loss };
+  }
+
   async function survey(self: Self, signal: AbortSignal): Promise<Survey> {
-    const [own, others] = await Promise.all([deps.copies.own(self, signal), deps.copies.others(self, signal)]);
+    const [own, others] = await Promise.all([ownCopy(self, signal), deps.copies.others(self, signal)]);
     return { self: own, address: self.node.spec.k8sdAddress, others, backups: deps.paths.etcd };
   }
 
@@ -79,7 +87,7 @@ export function createRecoveryApi(deps: RecoveryDeps) {
     epoch: (): ClusterEpoch => deps.copies.epoch(deps.member()),
 
     /** This node's copy of the data, for another control plane. */
-    copy: (signal: AbortSignal): Promise<DatastoreCopy> => deps.copies.own(deps.member(), signal),
+    copy: (signal: AbortSignal): Promise<DatastoreCopy> => ownCopy(deps.member(), signal),
 
     plan: async (signal: AbortSignal): Promise<RecoveryPlan> => planRecovery(await survey(deps.member(), signal)),
 

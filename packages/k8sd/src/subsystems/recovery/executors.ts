@@ -1,7 +1,7 @@
 import { cp, mkdir, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
-import { exists } from "@k8sd/lib/read-file.ts";
+import { exists, namesIn } from "@k8sd/lib/read-file.ts";
 import type { Logger } from "pino";
 import type { NodeSpec } from "../../core/components/component.ts";
 import { etcd, recoveringEtcd } from "../../core/components/etcd.ts";
@@ -141,7 +141,6 @@ export function createRejoinExecutors(
     yield: {
       run: async (_step, context) => {
         const { nodeId, clusterId, after } = context.input;
-        log.warn({ epoch: after.epoch }, "The cluster was recovered without this node, replacing its data");
         context.commit(() => deps.identity.commit({ id: nodeId, clusterId, node: after }, deps.now()));
       },
     },
@@ -150,7 +149,7 @@ export function createRejoinExecutors(
       run: async (_step, context) => {
         const { backup } = context.input;
         await mkdir(dirname(backup), { recursive: true, mode: 0o700 });
-        if ((await exists(data)) && !(await exists(backup))) await rename(data, backup);
+        if ((await namesIn(data)).length > 0 && !(await exists(backup))) await rename(data, backup);
       },
     },
 

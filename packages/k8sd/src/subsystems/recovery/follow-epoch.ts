@@ -3,7 +3,6 @@ import type { ClusterEpoch, MembershipResponse } from "@k8sd/api-types";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
 import type { Paths } from "../../core/host/paths.ts";
-import { etcdSpec, ownPeerUrl, peerUrl } from "../../core/node/datastore-spec.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { LocalNode, Self } from "../../core/node/record.ts";
 import { changeNode } from "../../core/node/spec.ts";
@@ -15,7 +14,7 @@ import type { Controller } from "../../core/operations/controller.ts";
 import type { Runner } from "../../core/operations/runner.ts";
 import type { Answer, ControlPlanePeers } from "../../core/peers/control-planes.ts";
 import { interpretMembership } from "../../core/peers/interpret-membership.ts";
-import { planRejoin } from "./plan.ts";
+import { joiningDatastore, planRejoin, rejoinMs } from "./plan.ts";
 import { backupDirectory, comesAfter } from "./survey.ts";
 
 export interface FollowEpochDeps {
@@ -34,8 +33,6 @@ export interface FollowEpochDeps {
   readonly journal: Pick<Journal, "unfinished">;
 }
 
-/** The node receives all of the data again. */
-const rejoinMs = 3_600_000;
 /** The control plane has just answered another request. */
 const membershipMs = 8_000;
 
@@ -71,10 +68,11 @@ export async function rejoinIfBehind(deps: FollowEpochDeps, signal: AbortSignal)
     deps.notices.set(condition, notMemberNotice(latest, membership));
     return "in step";
   }
-  const run = deps.runner.start(planRejoin(rejoinInput(self, latest, deps.paths), randomUUID()), {
-    timeoutMs: rejoinMs,
-  });
-  const details = { epoch: latest.cluster.epoch, of: latest.name };
+  const { epoch } = latest.cluster;
+  deps.log.warn({ epoch }, "The cluster was recovered without this node, replacing its data");
+  const plan = planRejoin(rejoinInput(self, latest, deps.paths), `Yield to epoch ${epoch}`, randomUUID());
+  const run = deps.runner.start(plan, { timeoutMs: rejoinMs });
+  const details = { epoch, of: latest.name };
   recordAudit(deps.audit, systemActor, { action: "cluster.rejoin", details }, run.result);
   await run.result;
   return "rejoined";
@@ -151,22 +149,11 @@ function isDeclined({ node }: Self, { recovery }: Copy["cluster"]): boolean {
 }
 
 function rejoinInput({ id, clusterId, node: before }: Self, to: Copy, paths: Paths) {
-  const datastore = etcdSpec(before.spec);
   const { recovery: _before, ...rest } = before;
-  const [address = ""] = to.addresses;
   const after = changeNode(rest, {
     epoch: to.cluster.epoch,
     ...(to.cluster.recovery === undefined ? {} : { recovery: to.cluster.recovery }),
-    datastore: {
-      ...datastore,
-      initialCluster: {
-        state: "existing",
-        peers: {
-          [to.name]: peerUrl(address, datastore.peerPort),
-          [before.spec.name]: ownPeerUrl(before.spec, datastore),
-        },
-      },
-    },
+    datastore: joiningDatastore(before.spec, [to]),
   });
   return {
     nodeId: id,

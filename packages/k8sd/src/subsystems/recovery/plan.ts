@@ -1,4 +1,7 @@
+import type { DatastoreCopy } from "@k8sd/api-types";
+import type { NodeSpec } from "../../core/components/component.ts";
 import type { RecoveryRecord } from "../../core/ledger/records.ts";
+import { type EtcdSpec, etcdSpec, peerUrl } from "../../core/node/datastore-spec.ts";
 import { type LocalNode, serviceStages } from "../../core/node/record.ts";
 import { type Bare, type Json, operationType, type Plan, type Step } from "../../core/operations/plan.ts";
 
@@ -82,7 +85,7 @@ export function planRecover(
 export interface RejoinInput {
   readonly nodeId: string;
   readonly clusterId: string;
-  /** The node with the new epoch and the etcd members that add it. */
+  /** The node with the cluster's epoch and the etcd members that add it. */
   readonly after: LocalNode;
   readonly backup: string;
 }
@@ -91,14 +94,35 @@ export type RejoinStep = ServicesSteps | Bare<"yield"> | Bare<"set-aside"> | Bar
 
 export const rejoinOperation = operationType<RejoinStep, RejoinInput>("rejoin");
 
+/** The node receives all of the data again. */
+export const rejoinMs = 3_600_000;
+
+/** The datastore of a node that joins the etcd of these control planes. */
+export function joiningDatastore(
+  spec: NodeSpec,
+  others: readonly Pick<DatastoreCopy, "name" | "addresses">[],
+): EtcdSpec {
+  const datastore = etcdSpec(spec);
+  const peers = [...others, spec].map(({ name, addresses: [address = ""] }) => [
+    name,
+    peerUrl(address, datastore.peerPort),
+  ]);
+  return { ...datastore, initialCluster: { state: "existing", peers: Object.fromEntries(peers) } };
+}
+
 /**
- * Replaces a control plane's data after a recovery without it. The first step is the point of no return, because data
- * of an earlier epoch must not be served again.
+ * Replaces a control plane's data, which is damaged or from before a recovery. The first step is the point of no return, because
+ * such data must not be served again.
+ * @param title of the first step
  */
-export function planRejoin(input: RejoinInput, requestId: string): Plan<RejoinStep, RejoinInput, undefined> {
+export function planRejoin(
+  input: RejoinInput,
+  title: string,
+  requestId: string,
+): Plan<RejoinStep, RejoinInput, undefined> {
   const users = datastoreUsers(input.after);
   const steps: RejoinStep[] = [
-    { kind: "yield", title: `Yield to epoch ${input.after.epoch ?? 1}`, args: null },
+    { kind: "yield", title, args: null },
     { kind: "stop-services", title: "Stop the datastore", args: { services: ["etcd", ...users] } },
     { kind: "set-aside", title: "Move the old data to a backup", args: null },
     { kind: "join-datastore", title: "Join the datastore", args: null },

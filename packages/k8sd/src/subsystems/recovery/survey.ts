@@ -46,8 +46,8 @@ export function planRecovery({ self, address, others, backups }: Survey): Recove
     members: [
       { name: self.name, address, self: true, ...(self.log === undefined ? {} : { log: self.log }) },
       ...others.map(({ name, address, copy, problem }): RecoveryMember => {
-        const log = copy?.log;
-        const why = problem ?? (log === undefined ? "it has no copy" : undefined);
+        const log = copy?.loss === undefined ? copy?.log : undefined;
+        const why = problem ?? copy?.loss ?? (log === undefined ? "it has no copy" : undefined);
         return {
           name,
           address,
@@ -74,13 +74,6 @@ function refusalOf(self: DatastoreCopy, others: readonly Answer[]): Refusal | un
         )
       : never("cannot recover: the datastore is not managed by this cluster", "Recover the external datastore itself.");
   }
-  const own = self.log;
-  if (own === undefined) {
-    return never(
-      "cannot recover: this node has no copy of the cluster's data",
-      "Run 'k8s recover' on a control plane with a copy.",
-    );
-  }
   if (self.quorum) {
     return never("cannot recover: the cluster has a quorum", "Remove lost nodes with 'k8s remove-node'.");
   }
@@ -93,10 +86,16 @@ function refusalOf(self: DatastoreCopy, others: readonly Answer[]): Refusal | un
   if (later !== undefined) {
     return never(
       `cannot recover: ${later.name} is in a working cluster with epoch ${later.cluster.epoch}`,
-      "This node joins it again by itself. If it does not, see etcd's log.",
+      wayBack(self, later),
     );
   }
-  const same = answered.filter((copy) => copy.log !== undefined && !comesAfter(self.cluster, copy.cluster));
+  const own = self.log;
+  const elsewhere = "Run 'k8s recover' on a control plane with a copy, or restore a snapshot.";
+  if (own === undefined) return never("cannot recover: this node has no copy of the cluster's data", elsewhere);
+  if (self.loss !== undefined) return unless(`cannot recover: ${self.loss}`, `${elsewhere} --force tries this data.`);
+  const same = answered.filter(
+    (copy) => copy.log !== undefined && copy.loss === undefined && !comesAfter(self.cluster, copy.cluster),
+  );
   const ahead = same.find(({ log }) => log !== undefined && isAhead(log, own));
   if (ahead !== undefined) {
     return unless(
@@ -113,4 +112,13 @@ function refusalOf(self: DatastoreCopy, others: readonly Answer[]): Refusal | un
     );
   }
   return undefined;
+}
+
+/** How a node whose etcd has no quorum returns to a cluster that works without it. */
+function wayBack(self: DatastoreCopy, working: DatastoreCopy): string {
+  if (self.rejoining) return "This node is joining it again; 'k8s operations' shows the progress.";
+  if (self.loss !== undefined || comesAfter(working.cluster, self.cluster)) {
+    return "This node copies the data from there by itself, or 'k8s status' says why it cannot.";
+  }
+  return `Only this node's etcd does not work, and 'k8s status' says why. If you cannot repair it, run 'k8s remove-node ${self.name}' on ${working.name} and join this node again.`;
 }

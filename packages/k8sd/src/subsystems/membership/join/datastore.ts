@@ -5,7 +5,7 @@ import { poll } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { etcd } from "../../../core/components/etcd.ts";
-import type { EtcdMembers } from "../../../core/datastore/etcd/member-types.ts";
+import type { EtcdMemberList, EtcdMembers } from "../../../core/datastore/etcd/member-types.ts";
 import { createEtcdMembers } from "../../../core/datastore/etcd/members.ts";
 import { removeTree } from "../../../core/host/remove-tree.ts";
 import type { ServiceManager } from "../../../core/host/services/service-manager.ts";
@@ -79,6 +79,12 @@ export async function leaveDatastore(spec: NodeSpec, signal: AbortSignal, deps: 
   }
   await deps.services.stop(etcd.name, signal);
   await removeTree(spec.paths.etcd);
+}
+
+/** The quorum's list of the members that this node would join. */
+export async function listMembers(spec: NodeSpec, signal: AbortSignal): Promise<EtcdMemberList> {
+  await using members = await connectMembers(spec, etcdSpec(spec));
+  return await members.list({ signal, timeoutMs: listMs, settled: true });
 }
 
 /** Client URLs of the members at the time of the reservation. */

@@ -38,7 +38,7 @@ describe("a recovery", () => {
 });
 
 test("a rejoin cannot be undone after its first step", () => {
-  const { steps, commit } = planRejoin({ ...ids, after: { ...agentOnly, epoch: 2 } }, "request");
+  const { steps, commit } = planRejoin({ ...ids, after: { ...agentOnly, epoch: 2 } }, "Yield to epoch 2", "request");
   expect(steps[commit]).toMatchObject({ kind: "yield", title: "Yield to epoch 2" });
   expect(commit).toBe(0);
 });

@@ -103,6 +103,24 @@ describe("a recovery", () => {
     expect(plan(empty, silent("n2"), silent("n3")).refusal?.message).toMatch(/has no copy/);
   });
 
+  test("promises a rejoin only when k8sd makes one", () => {
+    const remedy = (self: Partial<DatastoreCopy>) =>
+      plan(copy("n1", self), answered("n2", { quorum: true })).refusal?.remedy;
+    expect(remedy({ loss: "its data is missing" })).toContain("by itself");
+    expect(remedy({ rejoining: true })).toContain("is joining");
+    expect(remedy({})).not.toContain("by itself");
+    expect(remedy({})).toContain("'k8s remove-node n1' on n2");
+  });
+
+  test("does not count damaged data, and uses it only with --force", () => {
+    const loss = "etcd cannot start with its data";
+    const beside = plan(copy("n1"), answered("n2", { loss, log: { term: 9, index: 900 } }));
+    expect(beside.refusal).toBeUndefined();
+    expect(beside.members[1]).toEqual({ name: "n2", address: "n2:6400", self: false, problem: loss });
+    const { refusal } = plan(copy("n1", { loss }), answered("n2"));
+    expect(refusal).toMatchObject({ message: `cannot recover: ${loss}`, forceable: true });
+  });
+
   test("ignores nodes of another cluster and nodes without data", () => {
     const { log: _none, ...empty } = copy("n2");
     const others = [
