@@ -51,7 +51,7 @@ const readyLine = /ready to serve client requests/;
 const stackLines = 14;
 /** Packages that read the data, and errors about it. */
 const ofData =
-  /bbolt|raft\/v3\.|\/(wal|backend|mvcc)\.|walpb: |wal: |snap: |tocommit|failed to (open database|recover|open WAL|read WAL)|already been bootstrapped|permanently removed/;
+  /bbolt|raft\/v3\.|\/(wal|backend|mvcc)\.|walpb: |wal: |snap: |unexpected EOF|tocommit|failed to (open database|recover|open WAL|read WAL)|already been bootstrapped|permanently removed/;
 /** New data would meet the same fault. */
 const ofMachine =
   /no space left|disk quota|read-only file system|input\/output error|permission denied|too many open files|allocate memory|out of memory|already locked|downgrade/;

@@ -63,7 +63,10 @@ describe.skipIf(etcdProgram === undefined)("createDataLossCheck with a real etcd
   test.each([
     ["a truncated database", (data: string) => truncate(join(data, "member/snap/db"), 100)],
     ["overwritten pages", (data: string) => overwrite(join(data, "member/snap/db"), 8_192, 65_536)],
-    ["a WAL without its first file", (data: string) => rename(join(data, wal), join(data, wal.replace("0-", "1-").replace("0.wal", "9.wal")))],
+    [
+      "a WAL without its first file",
+      (data: string) => rename(join(data, wal), join(data, wal.replace("0-", "1-").replace("0.wal", "9.wal"))),
+    ],
     ["an overwritten WAL", (data: string) => overwrite(join(data, wal), 120, 8)],
   ])("reports %s", async (_what, change) => {
     expect(await check(change, [])).toContain("etcd cannot start with its data");
