@@ -33,6 +33,8 @@ export const snapshot = z.object({
       versions: z.record(z.string(), z.string()),
       /** ID of the key that decrypts the snapshot. */
       key: z.string(),
+      /** `manual`, `rotating` (saved with `keep`), `scheduled` or `upgrade`. Earlier releases recorded none. */
+      origin: z.string().optional(),
     })
     .optional(),
   /** Why the header is not readable. */
@@ -75,7 +77,7 @@ export const saveSnapshotRequest = z.strictObject({
   directory: text.default(""),
   /** Saves to the cluster's store instead of a directory. */
   store: z.boolean().default(false),
-  /** Number of the cluster's snapshots to keep there; 0 for all. */
+  /** Number of snapshots to keep there, among those that were saved with `keep`; 0 for all. */
   keep: z.int().min(0).max(100_000).default(0),
   timeout: nanoseconds.default(0),
 });
@@ -104,7 +106,7 @@ export type SnapshotStoreStatus = z.infer<typeof snapshotStoreStatus>;
 export const snapshotScheduleRequest = z.strictObject({
   /** Interval between the starts of two saves; 0 to stop the schedule. */
   every: nanoseconds,
-  /** Number of the cluster's snapshots to keep there; 0 for all. */
+  /** Number of scheduled snapshots to keep there; 0 for all. */
   keep: z.int().min(0).max(100_000).default(0),
   directory: text.default(""),
   /** Saves to the cluster's store instead of a directory. */

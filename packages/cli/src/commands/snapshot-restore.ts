@@ -19,7 +19,10 @@ interface Options extends StoreFlags, CommonOptions {
 export function restoreCommand(deps: CliDeps): Command {
   const command = subcommand("restore", "Restore the cluster from a snapshot", deps)
     .argument("<file>", "path of the snapshot, or with --store or --url its name")
-    .option("--key-file <file>", "key file from 'k8s snapshot key', - for stdin")
+    .option(
+      "--key-file <file>",
+      "key file from 'k8s snapshot key', - for stdin (default: local.key beside the snapshot)",
+    )
     .option("--engine <engine>", "on a machine without a cluster: sqlite or etcd (default: the snapshot's)")
     .option("--name <name>", "on a machine without a cluster: node name, defaults to hostname")
     .option("--address <address>", "on a machine without a cluster: node address, or CIDR to find it in")
@@ -32,7 +35,7 @@ export function restoreCommand(deps: CliDeps): Command {
   return command.action(async (file: string, options: Options) => {
     requireRoot(deps);
     const { yes = false, force = false } = options;
-    const request = await requestOf(options, deps);
+    const request = await requestOf(file, options, deps);
     const at = await storeOf(options, deps);
     const { client, signal, follow, print } = await openDaemonSession(command, deps, options, { operation: true });
     const member = (await findLocalNode(client, signal)) !== undefined;
@@ -56,8 +59,19 @@ export function restoreCommand(deps: CliDeps): Command {
   });
 }
 
-async function requestOf(options: Options, deps: CliDeps): Promise<Omit<RestorePlanRequest, "name" | "path">> {
-  const { keyFile, engine = "", address = "", credentials } = options;
+/** Finds the key with which the default schedule has encrypted the snapshot. */
+async function localKeyOf(file: string): Promise<string | undefined> {
+  const [{ dirname, join }, { exists }] = await Promise.all([import("node:path"), import("@k8sd/lib/read-file.ts")]);
+  const path = join(dirname(file), "local.key");
+  return (await exists(path)) ? path : undefined;
+}
+
+async function requestOf(
+  file: string,
+  options: Options,
+  deps: CliDeps,
+): Promise<Omit<RestorePlanRequest, "name" | "path">> {
+  const { keyFile = await localKeyOf(file), engine = "", address = "", credentials } = options;
   if (keyFile === undefined)
     throw new CliError("Error: --key-file is required. It is the file that 'k8s snapshot key' created.\n");
   if (keyFile === "-" && credentials === "-") {

@@ -21,7 +21,7 @@ export function scheduleCommand(deps: CliDeps): Command {
     .option("--directory <directory>", "directory for the snapshots (default: the node's snapshot directory)")
     .option("--store", "save to the cluster's store instead of a directory");
   outputFlag(command);
-  countFlag(command, "--keep", "number of this cluster's snapshots to keep there (default: all)");
+  countFlag(command, "--keep", "number of scheduled snapshots to keep there (default: all)");
   timeoutFlag(command, "1m30s");
   return command.action(async (options: Options) => {
     requireRoot(deps);

@@ -71,7 +71,7 @@ function saveCommand(deps: CliDeps): Command {
     "directory for the snapshot (default: the node's snapshot directory)",
   );
   outputFlag(command).option("--store", "save to the cluster's store instead of a directory");
-  countFlag(command, "--keep", "number of this cluster's snapshots to keep there (default: all)");
+  countFlag(command, "--keep", "number of snapshots saved with --keep to keep there (default: all)");
   timeoutFlag(command, "15m");
   return command.action(async ({ directory, store = false, keep = 0, ...options }: SaveOptions) => {
     const { follow, print } = await openSession(command, deps, options, { operation: true });

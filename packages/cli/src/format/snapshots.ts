@@ -4,7 +4,7 @@ import { table } from "./table.ts";
 import { wholeSeconds } from "./time.ts";
 import { PlainScalar, type YamlValue } from "./yaml.ts";
 
-const head = ["NAME", "CREATED", "NODE", "EPOCH", "ENGINE", "REVISION", "KEYS", "SIZE", "KEY"];
+const head = ["NAME", "CREATED", "NODE", "EPOCH", "ENGINE", "REVISION", "KEYS", "SIZE", "KEY", "ORIGIN"];
 
 export function savedOutput(saved: Snapshot): Output {
   const { path, content } = saved;
@@ -37,8 +37,9 @@ export function snapshotsOutput({ directory, snapshots }: ListSnapshotsResponse)
 
 function row({ name, bytes, content, problem = "" }: Snapshot): readonly string[] {
   if (content === undefined) return [name, problem];
-  const { created, node, epoch, engine, revision, keys, key } = content;
-  return [name, wholeSeconds(created), node, String(epoch), engine, String(revision), String(keys), size(bytes), key];
+  const { created, node, epoch, engine, revision, keys, key, origin = "unknown" } = content;
+  const data = [String(epoch), engine, String(revision), String(keys), size(bytes)];
+  return [name, wholeSeconds(created), node, ...data, key, origin];
 }
 
 function size(bytes: number): string {
@@ -51,8 +52,13 @@ function size(bytes: number): string {
 /** Puts the keys into a fixed order. */
 function fields({ name, path, bytes, content, problem }: Snapshot): Snapshot {
   if (content === undefined) return { name, path, bytes, ...(problem === undefined ? {} : { problem }) };
-  const { created, cluster, epoch, node, engine, revision, keys, versions, key } = content;
-  return { name, path, bytes, content: { created, cluster, epoch, node, engine, revision, keys, versions, key } };
+  const { created, cluster, epoch, node, engine, revision, keys, versions, key, origin } = content;
+  return {
+    name,
+    path,
+    bytes,
+    content: { created, cluster, epoch, node, engine, revision, keys, versions, key, origin },
+  };
 }
 
 function yaml(snapshot: Snapshot): YamlValue {

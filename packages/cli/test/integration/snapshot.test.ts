@@ -89,8 +89,8 @@ describe.concurrent("k8s snapshot save and list", () => {
     const { stdout } = await run(daemon.stateDir, "list");
     expect(stdout).toBe(
       [
-        "NAME                                     CREATED                NODE   EPOCH   ENGINE   REVISION   KEYS   SIZE        KEY",
-        "20231114T221320Z-abcdefgh.k8s-snapshot   2023-11-14T22:13:20Z   n1     2       etcd     4711       812    182.2 KiB   0123456789abcdef",
+        "NAME                                     CREATED                NODE   EPOCH   ENGINE   REVISION   KEYS   SIZE        KEY                ORIGIN",
+        "20231114T221320Z-abcdefgh.k8s-snapshot   2023-11-14T22:13:20Z   n1     2       etcd     4711       812    182.2 KiB   0123456789abcdef   unknown",
         "b.k8s-snapshot                           it is damaged",
         "",
       ].join("\n"),

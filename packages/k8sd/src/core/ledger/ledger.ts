@@ -17,6 +17,7 @@ import {
   type Removal,
   type StoredMember,
 } from "./records.ts";
+import { type SnapshotSchedule, snapshotScheduleKey } from "./snapshot-schedule.ts";
 import { createLedgerStore, type Guard, type Stored, untilSwapped, type Write } from "./store.ts";
 import { type JoinTokenRecord, tokenKey, withoutHold } from "./token-rules.ts";
 import { moved, tombstone } from "./transitions.ts";
@@ -25,6 +26,7 @@ import { type ChangesOptions, type LedgerChange, ledgerChanges } from "./watch-c
 type Addition = "state" | "incarnation" | "versions" | "publicKeyFingerprint" | "changedAt" | "podSubnetIndex";
 
 export interface Founding {
+  readonly snapshotSchedule?: SnapshotSchedule;
   readonly cluster: ClusterRecord;
   /** The first member is active from the start and gets the first Pod subnet. */
   readonly member: Omit<StoredMember, Addition> & Partial<Pick<StoredMember, Addition>>;
@@ -92,7 +94,7 @@ export function createLedger(datastore: Datastore): Ledger {
   }
 
   return {
-    found: async ({ cluster, member: founder, config }, signal) => {
+    found: async ({ cluster, member: founder, config, snapshotSchedule }, signal) => {
       const record: StoredMember = {
         publicKeyFingerprint: "",
         incarnation: 1,
@@ -108,6 +110,7 @@ export function createLedger(datastore: Datastore): Ledger {
         { key: memberKey(record.id), value: record },
         { key: nameKey(record.name), value: record.id },
         { key: podSubnetKey(0), value: record.id },
+        ...(snapshotSchedule === undefined ? [] : [{ key: snapshotScheduleKey, value: snapshotSchedule }]),
       ];
       const guards = writes.map(({ key }) => ({ key, seen: undefined }));
       if ((await store.swap(guards, writes, signal)) !== undefined) return;

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { ListSnapshotsRequest, ListSnapshotsResponse, Snapshot, SnapshotKeyResponse } from "@k8sd/api-types";
-import { AppError } from "@k8sd/lib/app-error.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import type { Paths } from "../../core/host/paths.ts";
 import { createLedgerStore } from "../../core/ledger/store.ts";
 import type { NodeContext } from "../../core/node/context.ts";
@@ -18,13 +18,13 @@ import {
   snapshotsInStore,
 } from "./list.ts";
 import { createSnapshotStore } from "./s3-store.ts";
-import { planSave } from "./save-plan.ts";
+import { planSave, type SaveInput } from "./save-plan.ts";
 import { createSchedule, type ScheduleDeps } from "./schedule.ts";
 import { createSnapshotSettings, type SnapshotSettings, withoutKey, withoutStore } from "./settings.ts";
 
 export interface SnapshotsDeps
   extends Pick<ScheduleDeps, "self" | "members">,
-    Pick<NodeContext, "now" | "seal" | "connections"> {
+    Pick<NodeContext, "log" | "now" | "seal" | "connections"> {
   readonly paths: Paths;
   readonly identity: { read(): Self | undefined };
   readonly runner: Pick<Runner, "find" | "start">;
@@ -32,7 +32,7 @@ export interface SnapshotsDeps
 
 export type Snapshots = ReturnType<typeof createSnapshots>;
 
-export interface SaveOrder {
+export interface SaveOrder extends Pick<SaveInput, "origin" | "reserveBytes"> {
   /** "" for the node's default. */
   readonly directory: string;
   /** True to save to the cluster's store. */
@@ -59,11 +59,14 @@ export function createSnapshots(deps: SnapshotsDeps) {
     const signal = AbortSignal.timeout(checkMs);
     const directory = checkedDirectory(order.directory || deps.paths.snapshots);
     const known = await settings();
-    if ((await known.lock(signal)) === undefined) throw withoutKey();
+    const localKey = (await known.lock(signal)) === undefined;
+    // Only the default schedule runs without a key. A snapshot that may leave the machine needs the administrator's.
+    if (localKey && order.origin !== "scheduled") throw withoutKey();
     if (order.store && (await known.store(signal)) === undefined) throw withoutStore();
     const [id, createdAt] = [randomUUID(), deps.now()];
-    const { store } = order;
-    const input = { id, directory, store, name: snapshotName(createdAt, id), createdAt, keep: order.keep };
+    const { store, keep, origin, reserveBytes } = order;
+    const name = snapshotName(createdAt, id);
+    const input = { id, directory, store, name, createdAt, keep, origin, reserveBytes, localKey };
     const timeoutMs = Math.min(order.timeoutMs === 0 ? maxSaveMs : order.timeoutMs, maxSaveMs);
     return deps.runner.start(planSave(input, requestId), { timeoutMs });
   }
@@ -84,6 +87,15 @@ export function createSnapshots(deps: SnapshotsDeps) {
     const found = all.find((snapshot) => snapshot.name === name);
     if (found !== undefined) return snapshotView(found);
     throw new AppError("not-found", `cannot describe the snapshot ${name}: it is no longer in ${directory}`);
+  }
+
+  /** Keeps the status from asking for a backup. */
+  async function recordSaved(): Promise<void> {
+    try {
+      await (await settings()).setSavedAt(deps.now(), AbortSignal.timeout(checkMs));
+    } catch (error) {
+      deps.log.warn({ error: errorText(error) }, "Cannot record the snapshot's time");
+    }
   }
 
   const { schedule, setSchedule } = createSchedule({ ...deps, settings });
@@ -128,7 +140,10 @@ export function createSnapshots(deps: SnapshotsDeps) {
         requestId,
         known === undefined ? begin(order, requestId) : Promise.resolve(known),
       );
-      const result = run.result.then(describe);
+      const result = run.result.then(async (location) => {
+        if (known === undefined && order.origin !== "scheduled") await recordSaved();
+        return describe(location);
+      });
       result.catch(() => {
         // The caller gets the error; without one it must not end the daemon.
       });
@@ -139,7 +154,7 @@ export function createSnapshots(deps: SnapshotsDeps) {
 
 function snapshotView({ name, path, bytes, header, problem }: StoredSnapshot): Snapshot {
   if (header === undefined) return { name, path, bytes, ...(problem === undefined ? {} : { problem }) };
-  const { cluster, node, engine, revision, keys, createdAt, versions, key } = header;
+  const { cluster, node, engine, revision, keys, createdAt, versions, key, origin } = header;
   const created = new Date(createdAt).toISOString();
   return {
     name,
@@ -155,6 +170,7 @@ function snapshotView({ name, path, bytes, header, problem }: StoredSnapshot): S
       keys,
       versions,
       key: key.id,
+      origin,
     },
   };
 }

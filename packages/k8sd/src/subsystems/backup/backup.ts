@@ -16,7 +16,7 @@ import { saveScheduledSnapshots } from "./save-scheduled-snapshots.ts";
 
 /** Snapshots: saving them, on a schedule too, in a directory or in S3, and restoring them. */
 export function createBackup(core: Core): Subsystem {
-  const { members, nodeForm, log, now } = core;
+  const { members, nodeForm, notices, log, now } = core;
   const snapshots = createSnapshots(core);
   return {
     routes: backupRoutes(snapshots, createRestore(core)),
@@ -30,7 +30,7 @@ export function createBackup(core: Core): Subsystem {
       operation(rebuildSteps, { input: nodeForm, executors: createRebuildExecutors(core) }),
     ],
     memberControllers: ({ node, isControlPlane }) => [
-      isControlPlane && saveScheduledSnapshots(node.nodeId, { snapshots, members, log, now }),
+      isControlPlane && saveScheduledSnapshots(node.nodeId, { snapshots, members, notices, log, now }),
     ],
   };
 }

@@ -1,10 +1,14 @@
 import { rm } from "node:fs/promises";
-import { type StoredSnapshot, snapshotsIn, snapshotsInStore } from "./list.ts";
+import type { SnapshotOrigin } from "./format/header.ts";
+import { type StoredSnapshot, snapshotName, snapshotsIn, snapshotsInStore } from "./list.ts";
 import { createS3Store } from "./s3/client.ts";
 import type { S3Deps, S3Options } from "./s3/request.ts";
 
 export interface Retention {
   readonly clusterId: string;
+  /** Only snapshots of this origin and destination count. */
+  readonly origin: SnapshotOrigin;
+  readonly store: boolean;
   /** Number of snapshots that stay; 0: all. */
   readonly keep: number;
   /** Name of the snapshot that was just saved. It counts as the newest, because the nodes' clocks may differ. */
@@ -37,15 +41,21 @@ export async function removeEach<S>(snapshots: readonly S[], remove: (snapshot: 
 }
 
 /**
- * Returns the cluster's snapshots except the newest `keep`. Files that are not known to be its snapshots are never
- * included.
+ * Returns the snapshots of one series except the newest `keep`. A file that was renamed or downloaded, or whose origin is
+ * unknown, belongs to no series.
  */
 export function outdated(
   snapshots: readonly StoredSnapshot[],
-  { clusterId, keep, saved }: Retention,
+  { clusterId, origin, store, keep, saved }: Retention,
 ): readonly StoredSnapshot[] {
   const own = snapshots
-    .filter(({ header }) => header?.cluster.id === clusterId)
+    .filter(
+      ({ name, header }) =>
+        header?.cluster.id === clusterId &&
+        header.origin === origin &&
+        header.store === store &&
+        name === snapshotName(header.createdAt, header.id),
+    )
     .sort(
       (a, b) =>
         Number(b.name === saved) - Number(a.name === saved) || (b.header?.createdAt ?? 0) - (a.header?.createdAt ?? 0),

@@ -11,7 +11,10 @@ export function backupRoutes(snapshots: Snapshots, restore: Restore): readonly E
     answers("createSnapshotKey", ({ signal }, request) => snapshots.createKey(request, signal)),
     answers("listSnapshots", ({ signal }, request) => snapshots.list(request, signal)),
     starts("saveSnapshot", ({ requestId }, { timeout, ...order }) =>
-      snapshots.save({ ...order, timeoutMs: toMs(timeout) }, { requestId }),
+      snapshots.save(
+        { ...order, origin: order.keep === 0 ? "manual" : "rotating", timeoutMs: toMs(timeout) },
+        { requestId },
+      ),
     ),
     starts("fetchSnapshot", ({ requestId }, { timeout, ...order }) =>
       snapshots.fetch({ ...order, timeoutMs: toMs(timeout) }, { requestId }),

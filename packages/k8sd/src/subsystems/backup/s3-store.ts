@@ -49,7 +49,7 @@ export function createSnapshotStore({ settings, now }: StoreDeps) {
     async setStore({ store: wanted }: SetSnapshotStoreRequest, signal: AbortSignal): Promise<void> {
       const known = await settings();
       if (wanted === undefined) {
-        if ((await known.schedule(signal))?.store) {
+        if ((await known.state(signal)).schedule?.store) {
           throw new AppError("conflict", "cannot remove the store: the snapshot schedule uses it", {
             remedy: "Change the schedule first, with 'k8s snapshot schedule'.",
           });

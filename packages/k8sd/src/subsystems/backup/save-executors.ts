@@ -14,6 +14,7 @@ import type { IdentityStore, NodeIdentity } from "../../core/node-db/identity.ts
 import type { Executors, StepContext } from "../../core/operations/plan.ts";
 import { openStore, type StoreAccess } from "../datastore/copy/store-access.ts";
 import { pathOf, storePath } from "./list.ts";
+import { localLock } from "./local-key.ts";
 import { removeOutdatedFiles, removeOutdatedObjects } from "./retention.ts";
 import { type PlainKeys, plainConnection, runWork, type WorkOptions } from "./run-worker.ts";
 import { createS3Store } from "./s3/client.ts";
@@ -69,13 +70,15 @@ export function createSaveExecutors(deps: SaveDeps): Executors<SaveStep, SaveInp
   return {
     "look-for-room": {
       run: async (_step, context) => {
-        const { directory } = context.input;
+        const { directory, reserveBytes } = context.input;
         await ensureDirectory(directory, 0o700);
         await using store = await open();
         const { dbSize = 0 } = (await undefinedIfForbidden(store.data.status({ signal: context.signal }))) ?? {};
         // A snapshot is never larger than the datastore, and the test restore needs a second datastore.
+        // A reserve has to remain also when both are on one disk.
+        const reserved = reserveBytes === undefined ? 0 : 3 * dbSize + reserveBytes;
         const freeDisk = [
-          { path: directory, bytes: dbSize + spareBytes },
+          { path: directory, bytes: Math.max(dbSize + spareBytes, reserved) },
           { path: paths.state, bytes: 2 * dbSize + spareBytes },
         ];
         const conflicts = await host.preflight.system({ freeDisk }, context.signal);
@@ -92,7 +95,9 @@ export function createSaveExecutors(deps: SaveDeps): Executors<SaveStep, SaveInp
         const own = await secretsToSave(paths, seal);
         const secrets = encodeClusterSecrets(own);
         const versions = await deps.versions(signal);
-        const lock = await withSettings((settings) => settings.lock(signal));
+        const lock = await (input.localKey
+          ? localLock(input.directory)
+          : withSettings((settings) => settings.lock(signal)));
         if (lock === undefined) throw withoutKey();
         const header = {
           id: input.id,
@@ -101,6 +106,8 @@ export function createSaveExecutors(deps: SaveDeps): Executors<SaveStep, SaveInp
           engine: datastoreKind(self.spec.datastore),
           createdAt: input.createdAt,
           versions: { ...versions },
+          origin: input.origin,
+          store: input.store,
         };
         const datastore = plainConnection(await datastoreOptions(self.spec));
         // An external etcd may hold other data, and the cluster may only read its own keys.
@@ -183,11 +190,11 @@ export function createSaveExecutors(deps: SaveDeps): Executors<SaveStep, SaveInp
 
     "remove-outdated": {
       run: async (_step, context) => {
-        const { directory, keep, store } = context.input;
-        if (keep === 0) return;
+        const { directory, keep, store, origin } = context.input;
+        if (keep === 0 || origin === undefined) return;
         try {
           const { clusterId } = member();
-          const retention = { clusterId, keep, saved: context.input.name };
+          const retention = { clusterId, origin, store, keep, saved: context.input.name };
           if (!store) return await removeOutdatedFiles(directory, retention);
           await removeOutdatedObjects(await storeOptions(context.signal), retention, deps, context.signal);
         } catch (error) {

@@ -1,4 +1,5 @@
 import { type Bare, operationType, type Plan } from "../../core/operations/plan.ts";
+import type { SnapshotOrigin } from "./format/header.ts";
 
 export interface SaveInput {
   /** ID of the snapshot. */
@@ -11,6 +12,12 @@ export interface SaveInput {
   readonly createdAt: number;
   /** Number of snapshots to keep; 0 for all. */
   readonly keep: number;
+  /** Absent in the journal of an earlier release. */
+  readonly origin?: SnapshotOrigin | undefined;
+  /** Free disk space that the save must leave. */
+  readonly reserveBytes?: number | undefined;
+  /** True to encrypt with the directory's own key, because the cluster has none. */
+  readonly localKey?: boolean;
 }
 
 export type SaveStep =

@@ -1,15 +1,10 @@
 import type { SnapshotScheduleRequest, SnapshotScheduleStatus } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Paths } from "../../core/host/paths.ts";
+import type { SnapshotSchedule } from "../../core/ledger/snapshot-schedule.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 import { checkedDirectory } from "./list.ts";
-import {
-  type SnapshotSchedule,
-  type SnapshotSettings,
-  type SnapshotTaken,
-  withoutKey,
-  withoutStore,
-} from "./settings.ts";
+import { type SnapshotSettings, type SnapshotTaken, withoutKey, withoutStore } from "./settings.ts";
 
 export interface ScheduleDeps {
   readonly paths: Pick<Paths, "snapshots">;
@@ -26,16 +21,16 @@ const retryMs = 10 * 60_000;
 
 /** Milliseconds until the next snapshot is due. */
 export function untilDue(
-  { everyMs }: Pick<SnapshotSchedule, "everyMs">,
+  { everyMs, firstAt = 0 }: Pick<SnapshotSchedule, "everyMs" | "firstAt">,
   taken: SnapshotTaken | undefined,
   now: number,
 ): number {
-  if (taken === undefined) return 0;
-  const { at, failedAt } = taken;
-  const due = at === undefined ? 0 : at + everyMs;
+  const { at, failedAt } = taken ?? {};
+  const due = at === undefined ? firstAt : at + everyMs;
   const retryAt = failedAt === undefined ? 0 : failedAt + Math.min(everyMs, retryMs);
-  // Limited, so that a clock that was set back does not stop the schedule.
-  return Math.min(Math.max(due, retryAt, now) - now, everyMs);
+  // A time far in the future means that the clock was set back, which must not stop the schedule.
+  const waits = [due - now, retryAt - now].filter((wait) => wait <= 2 * everyMs);
+  return Math.max(0, ...waits);
 }
 
 /**
@@ -56,7 +51,7 @@ export function createSchedule(deps: ScheduleDeps) {
     async schedule(signal: AbortSignal): Promise<SnapshotScheduleStatus> {
       const now = deps.now();
       const settings = await deps.settings();
-      const [schedule, taken] = await Promise.all([settings.schedule(signal), settings.taken(signal)]);
+      const { schedule, taken } = await settings.state(signal);
       const last = taken?.at === undefined ? {} : { last: new Date(taken.at).toISOString(), path: taken.path };
       const failure =
         taken?.failedAt === undefined ? {} : { failed: new Date(taken.failedAt).toISOString(), error: taken.error };
@@ -66,7 +61,7 @@ export function createSchedule(deps: ScheduleDeps) {
         schedule: {
           every: schedule.everyMs * 1e6,
           keep: schedule.keep,
-          directory: schedule.store ? "" : schedule.directory,
+          directory: schedule.store ? "" : schedule.directory || deps.paths.snapshots,
           store: schedule.store ?? false,
           node: deps.members().find(({ id }) => id === turn)?.name ?? "",
         },

@@ -88,6 +88,7 @@ export function createUpgradeApi(deps: UpgradeDeps) {
       name: snapshotName(createdAt, id),
       createdAt,
       keep: 0,
+      origin: "upgrade" as const,
     };
     const upgrade = recordOf(id, prepared, saves ? pathOf(file) : undefined);
     if (snapshot === true) await requireKey(signal);

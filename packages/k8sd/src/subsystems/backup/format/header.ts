@@ -3,6 +3,9 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import { z } from "zod";
 import { equalBytes, type FileKeys } from "./key.ts";
 
+/** What saved a snapshot; "rotating" is `k8s snapshot save --keep`. */
+export type SnapshotOrigin = "manual" | "rotating" | "scheduled" | "upgrade";
+
 /** The readable part of a snapshot, authenticated with a key of its own. */
 export const snapshotHeader = z.object({
   id: z.uuid(),
@@ -17,6 +20,10 @@ export const snapshotHeader = z.object({
   createdAt: z.number(),
   /** Versions of the node's programs: `k8sd`, `kubernetes`. */
   versions: z.record(z.string(), z.string()),
+  /** A `SnapshotOrigin`, or one of a later release. Earlier releases wrote none. */
+  origin: z.string().optional(),
+  /** True when it was saved to a store, so that a file with it is a download. */
+  store: z.boolean().optional(),
   key: z.object({ id: z.string(), ephemeral: z.string() }),
 });
 export type SnapshotHeader = z.infer<typeof snapshotHeader>;

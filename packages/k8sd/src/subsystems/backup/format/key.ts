@@ -88,7 +88,8 @@ export function keysFor(hint: KeyHint, text: string): FileKeys {
   if (hint.id !== id) {
     throw new AppError("invalid", `cannot open the snapshot: it needs the key ${hint.id}, not ${id}`, {
       field: "--key-file",
-      remedy: "Give the key that was in use when the snapshot was made.",
+      remedy:
+        "Give the key that was in use when the snapshot was made. Snapshots from before 'k8s snapshot key' need local.key from their directory.",
     });
   }
   const ephemeral = Buffer.from(hint.ephemeral, "base64url");

@@ -7,6 +7,7 @@ import { kernelNeeds } from "../../../core/components/kernel-needs.ts";
 import { conflictsError } from "../../../core/host/preflight.ts";
 import { removeTuning, tuneSystem } from "../../../core/host/sysctl.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
+import { defaultSnapshotSchedule } from "../../../core/ledger/snapshot-schedule.ts";
 import { awaitService } from "../../../core/node/await-service.ts";
 import type { MemberRuntime, NodeContext } from "../../../core/node/context.ts";
 import { createDirectories, createFiles, removeDirectories, removeFiles } from "../../../core/node/create-files.ts";
@@ -168,6 +169,7 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
               versions,
             },
             config: input.config,
+            snapshotSchedule: defaultSnapshotSchedule(input.nodeId, deps.now()),
           },
           context.signal,
         );

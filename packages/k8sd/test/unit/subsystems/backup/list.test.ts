@@ -1,22 +1,32 @@
 import { describe, expect, test } from "vitest";
+import type { SnapshotHeader } from "../../../../src/subsystems/backup/format/header.ts";
 import { checkedDirectory, type StoredSnapshot, snapshotName } from "../../../../src/subsystems/backup/list.ts";
-import { outdated, removeEach } from "../../../../src/subsystems/backup/retention.ts";
+import { outdated, type Retention, removeEach } from "../../../../src/subsystems/backup/retention.ts";
 import { decodeClusterSecrets, encodeClusterSecrets } from "../../../../src/subsystems/backup/secrets.ts";
 
-function stored(name: string, createdAt: number, clusterId = "ours"): StoredSnapshot {
+function stored(id: string, createdAt: number, more: Partial<SnapshotHeader> = {}): StoredSnapshot {
   const header = {
-    id: "00000000-0000-4000-8000-000000000000",
-    cluster: { id: clusterId, epoch: 1 },
+    id,
+    cluster: { id: "ours", epoch: 1 },
     node: "n1",
     engine: "sqlite",
     revision: 1,
     keys: 1,
     createdAt,
     versions: {},
+    origin: "scheduled",
+    store: false,
     key: { id: "", ephemeral: "" },
+    ...more,
   } as const;
+  const name = snapshotName(createdAt, id);
   return { name, path: `/s/${name}`, bytes: 1, header };
 }
+
+const deleted = (all: readonly StoredSnapshot[], retention: Partial<Retention>) =>
+  outdated(all, { clusterId: "ours", origin: "scheduled", store: false, keep: 1, ...retention }).map(
+    ({ header }) => header?.id,
+  );
 
 describe("snapshots in a directory", () => {
   test("have names that sort by time", () => {
@@ -29,7 +39,7 @@ describe("snapshots in a directory", () => {
 
   test("of the cluster are deleted beyond the limit, the oldest first", () => {
     const all = [stored("a", 1), stored("c", 3), stored("b", 2)];
-    const names = (keep: number) => outdated(all, { clusterId: "ours", keep }).map(({ name }) => name);
+    const names = (keep: number) => deleted(all, { keep });
     expect(names(2)).toEqual(["a"]);
     expect(names(1)).toEqual(["b", "a"]);
     expect(names(3)).toEqual([]);
@@ -38,13 +48,25 @@ describe("snapshots in a directory", () => {
 
   test("just saved are kept, also by a node whose clock is behind", () => {
     const all = [stored("new", 1), stored("a", 2), stored("b", 3)];
-    expect(outdated(all, { clusterId: "ours", keep: 2, saved: "new" }).map(({ name }) => name)).toEqual(["a"]);
+    expect(deleted(all, { keep: 2, saved: snapshotName(1, "new") })).toEqual(["a"]);
   });
 
   test("of another cluster and unreadable ones are kept and do not count", () => {
     const broken = { name: "x", path: "/s/x", bytes: 3, problem: "its header is damaged" };
-    const all = [broken, stored("other", 0, "theirs"), stored("a", 1), stored("b", 2)];
-    expect(outdated(all, { clusterId: "ours", keep: 1 }).map(({ name }) => name)).toEqual(["a"]);
+    const all = [broken, stored("other", 0, { cluster: { id: "theirs", epoch: 1 } }), stored("a", 1), stored("b", 2)];
+    expect(deleted(all, {})).toEqual(["a"]);
+  });
+
+  test.each([false, true])("are deleted only by the retention of their own origin (store: %s)", (store) => {
+    const origins = ["manual", "upgrade", undefined, "scheduled", "rotating"];
+    const all = origins.flatMap((origin) => [1, 2].map((at) => stored(`${origin}-${at}`, at, { origin, store })));
+    expect(deleted(all, { store })).toEqual(["scheduled-1"]);
+    expect(deleted(all, { store, origin: "rotating" })).toEqual(["rotating-1"]);
+  });
+
+  test("that were renamed or downloaded are kept", () => {
+    const renamed = { ...stored("renamed", 1), name: "before-the-move.k8s-snapshot" };
+    expect(deleted([renamed, stored("downloaded", 2, { store: true }), stored("a", 3)], {})).toEqual([]);
   });
 
   test("need an absolute path", () => {

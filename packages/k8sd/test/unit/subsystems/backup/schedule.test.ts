@@ -16,7 +16,8 @@ describe("the schedule of snapshots", () => {
       5 * hour,
     ],
     ["ten minutes after the first attempt failed", { failedAt: now, error: "" }, 600_000],
-    ["within an interval when the clock was set back", { at: now + 1000 * hour, path: "" }, 6 * hour],
+    ["immediately when the clock was set back", { at: now + 1000 * hour, path: "" }, 0],
+    ["ten minutes after a failure when the clock was set back", { at: now + 1000 * hour, failedAt: now }, 600_000],
   ])("saves the next snapshot %s", (_, taken, wait) => {
     expect(untilDue({ everyMs: 6 * hour }, taken, now)).toBe(wait);
   });
