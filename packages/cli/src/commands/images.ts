@@ -1,6 +1,7 @@
+import type { ImportImagesResponse } from "@k8sd/api-types";
 import type { Command } from "commander";
-import { type CommonOptions, openSession } from "../session/daemon-session.ts";
-import { CliError, failing } from "../terminal/cli-error.ts";
+import { type CommonOptions, type DaemonSession, openSession } from "../session/daemon-session.ts";
+import { CliError, failed, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
 
@@ -20,15 +21,12 @@ function importCommand(deps: CliDeps): Command {
     "import",
     "Import the images of an archive on all nodes, also on later ones",
     deps,
-  ).argument("<path>", "an archive of docker, containerd or OCI, or a directory of archives");
+  ).argument("<path>", "an archive of docker, containerd or OCI, a directory of archives, or - for stdin");
   outputFlag(command);
   timeoutFlag(command, "1h");
   return command.action(async (file: string, options: CommonOptions) => {
     const { client, signal, follow, print } = await openSession(command, deps, options, { operation: true });
-    const { resolve } = await import("node:path");
-    const imported = await follow("importImages", { path: resolve(file) }).catch(
-      failing("Failed to import images. Nothing was changed."),
-    );
+    const imported = await importFrom(file, follow, deps);
     const ids = new Set(imported.archives.map(({ id }) => id));
     const [{ failuresText, importedOutput, nodesText }, { pause }] = await Promise.all([
       import("../format/images.ts"),
@@ -53,6 +51,16 @@ function importCommand(deps: CliDeps): Command {
         throw new CliError("The nodes continue. See 'k8s images list'.\n");
       });
     }
+  });
+}
+
+async function importFrom(file: string, follow: DaemonSession["follow"], deps: CliDeps): Promise<ImportImagesResponse> {
+  const { openArchiveSource } = await import("../input/archive-source.ts");
+  await using source = await openArchiveSource(file, deps);
+  const { path, name } = source;
+  return await follow("importImages", { path, name }).catch((error: unknown) => {
+    const { message } = failed("Failed to import images. Nothing was changed.", error);
+    throw new CliError(message.replaceAll(path, name ?? path));
   });
 }
 

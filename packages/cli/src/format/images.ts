@@ -1,6 +1,7 @@
 import type { ImportImagesResponse, ListImagesResponse } from "@k8sd/api-types";
 import type { Output } from "./output.ts";
 import { table } from "./table.ts";
+import { wholeSeconds } from "./time.ts";
 
 type Archive = ListImagesResponse["archives"][number];
 
@@ -18,11 +19,13 @@ export function imagesOutput(found: ListImagesResponse): Output {
 function listText({ archives }: ListImagesResponse): string {
   if (archives.length === 0) return "No images were imported. 'k8s images import FILE' imports them on all nodes.";
   const rows = archives.flatMap((archive) => {
-    const { id, name, bytes, images } = archive;
-    const first = [id.slice(0, 12), name, `${Math.ceil(bytes / 1e6)} MB`, images[0] ?? "", nodesText([archive])];
-    return [first, ...images.slice(1).map((image) => ["", "", "", image, ""])];
+    const { id, name, bytes, imported, replaced = [] } = archive;
+    const images = archive.images.map((image) => (replaced.includes(image) ? `${image} (replaced)` : image));
+    const time = imported === undefined ? "unknown" : wholeSeconds(imported);
+    const first = [id.slice(0, 12), name, `${Math.ceil(bytes / 1e6)} MB`, images[0] ?? "", nodesText([archive]), time];
+    return [first, ...images.slice(1).map((image) => ["", "", "", image])];
   });
-  return table([["id", "file", "size", "images", "nodes"], ...rows]);
+  return table([["id", "file", "size", "images", "nodes", "imported"], ...rows]);
 }
 
 /** One line about all nodes: "3 imported, 1 copying (w2)". */

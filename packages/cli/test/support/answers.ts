@@ -258,6 +258,8 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
         name: "shop.tar",
         bytes: 12_345_678,
         images: ["registry.example/shop/cart:2", "registry.example/shop/web:2"],
+        replaced: ["registry.example/shop/web:2"],
+        imported: "2026-08-21T09:30:00.000Z",
         nodes: [
           { name: "node-a", state: "imported" },
           { name: "w1", state: "failed", reason: "cannot fetch images: no space" },

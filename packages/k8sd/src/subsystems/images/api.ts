@@ -13,7 +13,8 @@ import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import { archiveName } from "./import-images.ts";
 import { planImport, sharedPath } from "./plan.ts";
-import { createImageArchives } from "./records.ts";
+import { currentProgress, isDone } from "./progress.ts";
+import { createImageArchives, replacedImages } from "./records.ts";
 
 export interface ImagesDeps extends Pick<NodeContext, "connections" | "member"> {
   readonly paths: Pick<Paths, "sharedImages">;
@@ -25,6 +26,8 @@ export type ImagesApi = ReturnType<typeof createImagesApi>;
 
 export interface ImportOrder {
   readonly path: string;
+  /** Replaces the file's name. */
+  readonly name?: string | undefined;
   /** 0 means the maximum. */
   readonly timeoutMs: number;
 }
@@ -37,7 +40,7 @@ const beginMs = 10_000;
 export function createImagesApi(deps: ImagesDeps) {
   const datastore = () => deps.connections().datastore();
 
-  async function begin({ path, timeoutMs }: ImportOrder, requestId: string): Promise<OperationRun> {
+  async function begin({ path, name, timeoutMs }: ImportOrder, requestId: string): Promise<OperationRun> {
     if (!deps.member().node.kubernetes) {
       throw new AppError("conflict", "cannot import images: this cluster runs without Kubernetes");
     }
@@ -47,7 +50,7 @@ export function createImagesApi(deps: ImagesDeps) {
     const isMember = (id: string): boolean => members.some((member) => member.id === id);
     await createImageArchives(await datastore()).forget(isMember, signal);
     const limit = Math.min(timeoutMs === 0 ? maxImportMs : timeoutMs, maxImportMs);
-    return deps.runner.start(planImport({ id: randomUUID(), paths }, requestId), { timeoutMs: limit });
+    return deps.runner.start(planImport({ id: randomUUID(), paths, name }, requestId), { timeoutMs: limit });
   }
 
   return {
@@ -70,13 +73,19 @@ export function createImagesApi(deps: ImagesDeps) {
       const self = deps.member().id;
       const nodes = members.filter(({ state }) => state === "active");
       return {
-        archives: archives.map(({ images, ...archive }) => ({
-          ...archive,
-          images: [...images],
+        archives: archives.map((archive) => ({
+          id: archive.id,
+          name: archive.name,
+          bytes: archive.bytes,
+          images: [...archive.images],
+          replaced: [...replacedImages(archive, archives)],
+          imported: archive.importedAt === undefined ? undefined : new Date(archive.importedAt).toISOString(),
           nodes: nodes.map(({ id, name }) => {
-            const told = reports.get(id)?.[archive.id] ?? { state: "waiting" as const };
-            const isAway = id !== self && typeof deps.contact(id) !== "string" && told.state !== "imported";
-            return isAway ? { name, state: "away" as const } : { name, ...told };
+            const told = currentProgress(archive, reports.get(id)?.[archive.id]);
+            const isAway = id !== self && typeof deps.contact(id) !== "string" && !isDone(told);
+            return isAway
+              ? { name, state: "away" as const }
+              : { name, state: told?.state ?? "waiting", reason: told?.reason };
           }),
         })),
       };
@@ -87,7 +96,7 @@ export function createImagesApi(deps: ImagesDeps) {
       const records = createImageArchives(await datastore());
       const isKnown = (await records.list(signal)).some((archive) => archive.id === id);
       if (!isKnown) throw unknownArchive(id);
-      await records.remove([id], signal);
+      await records.remove(id, signal);
     },
 
     /** Records how far the member that proved this key is, and answers which archives it should have. */
@@ -103,7 +112,14 @@ export function createImagesApi(deps: ImagesDeps) {
       }
       const records = createImageArchives(await datastore());
       await records.report({ id, archives }, signal);
-      return { archives: (await records.list(signal)).map(({ id: archive, bytes }) => ({ id: archive, bytes })) };
+      return {
+        archives: (await records.list(signal)).map((archive) => ({
+          id: archive.id,
+          bytes: archive.bytes,
+          architectures: [...(archive.architectures ?? [])],
+          "imported-at": archive.importedAt ?? 0,
+        })),
+      };
     },
 
     /** @returns the path of an archive on this node */

@@ -11,17 +11,18 @@ import { conflictsError } from "../../core/host/preflight.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import type { PeerClient } from "../../core/peers/client.ts";
+import { ownArchitecture, runsOn } from "./architectures.ts";
 import { spaceFor } from "./executors.ts";
 import { readImageArchive } from "./image-archive.ts";
-import { type FailedImports, isDue } from "./import-images.ts";
-import { type ImportedArchives, readImportedArchives } from "./imported-archives.ts";
+import { type ImportState, isDue } from "./import-images.ts";
+import { type ImportedArchives, isCurrent, readImportedArchives } from "./imported-archives.ts";
 import { partPath, sharedPath } from "./plan.ts";
+import { currentProgress, isDone } from "./progress.ts";
 
 export interface ImageFollowerDeps {
   readonly host: Pick<Host, "paths" | "preflight">;
   readonly notices: Pick<Notices, "set">;
-  /** What could not be imported. */
-  readonly failed: FailedImports;
+  readonly state: ImportState;
   /** Tells how far this node is, and learns which archives it should have. */
   readonly report: (report: ImagesReport, signal: AbortSignal) => Promise<ImagesReportResponse>;
   /** Reads an archive of another control plane. */
@@ -48,16 +49,21 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
   const isRecent = ({ at }: { readonly at: number }): boolean => Date.now() - at <= retryMs;
   let wanted: readonly Archive[] = [];
 
-  async function progressOf({ id }: Archive, imported: ImportedArchives): Promise<ArchiveProgress> {
+  const nameOf = ({ id }: Archive): string => relative(paths.images, sharedPath(directory, id));
+  const isForNode = ({ architectures }: Archive): boolean => runsOn(architectures, ownArchitecture);
+
+  async function progressOf(archive: Archive, imported: ImportedArchives): Promise<ArchiveProgress> {
+    const { id, "imported-at": importedAt = 0 } = archive;
     const path = sharedPath(directory, id);
     if (!(await exists(path))) {
       const problem = problems.get(id);
       if (problem === undefined) return { state: "copying" };
       return { state: isRecent(problem) ? "failed" : "copying", reason: problem.reason };
     }
-    const name = relative(paths.images, path);
-    if (imported.has(name)) return { state: "imported" };
-    const failure = deps.failed.get(name);
+    if (!isForNode(archive)) return { state: "skipped" };
+    const name = nameOf(archive);
+    if (isCurrent(imported, name, importedAt)) return { state: "imported" };
+    const failure = deps.state.failed.get(name);
     if (failure === undefined) return { state: "importing" };
     return { state: isDue(name, failure) ? "importing" : "failed", reason: failure.reason.slice(0, 1_000) };
   }
@@ -65,10 +71,16 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
   async function report(signal: AbortSignal): Promise<Readonly<Record<string, ArchiveProgress>>> {
     const imported = await readImportedArchives(paths);
     const states = await Promise.all(
-      wanted.map(async (archive) => [archive.id, await progressOf(archive, imported)] as const),
+      wanted.map(
+        async (archive) =>
+          [archive.id, { ...(await progressOf(archive, imported)), "imported-at": archive["imported-at"] }] as const,
+      ),
     );
     const archives = Object.fromEntries(states);
     wanted = (await deps.report({ archives }, signal)).archives;
+    deps.state.shared = new Map(
+      wanted.filter(isForNode).map((archive) => [nameOf(archive), archive["imported-at"] ?? 0]),
+    );
     for (const id of problems.keys()) if (!wanted.some((archive) => archive.id === id)) problems.delete(id);
     const reasons = states.flatMap(([, { reason }]) => reason ?? []);
     const message = `This node does not have all images of the cluster: ${reasons[0]}. It tries again.`;
@@ -114,10 +126,13 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
         throw error;
       }
       const isWanted = (file: string): boolean => wanted.some(({ id }) => file.includes(id));
-      for (const file of files) if (mayRemove && !isWanted(file)) await rm(join(directory, file), { force: true });
-      const missing = wanted
-        .filter(({ id }) => states[id]?.state !== "imported")
-        .reduce((sum, { bytes }) => sum + bytes, 0);
+      for (const file of files) {
+        if (mayRemove && !deps.isBusy() && !isWanted(file)) await rm(join(directory, file), { force: true });
+      }
+      const pending = wanted.filter(
+        ({ id, "imported-at": importedAt }) => !isDone(currentProgress({ importedAt }, states[id])),
+      );
+      const missing = pending.reduce((sum, { bytes }) => sum + bytes, 0);
       for (const archive of wanted) {
         const problem = problems.get(archive.id);
         if (problem !== undefined && isRecent(problem)) continue;
@@ -131,8 +146,7 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
         }
         return 0;
       }
-      const isSettled = wanted.every(({ id }) => states[id]?.state === "imported");
-      return isSettled ? deps.idleMs : pendingMs;
+      return pending.length === 0 ? deps.idleMs : pendingMs;
     },
   };
 }

@@ -3,19 +3,21 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { AppError } from "@k8sd/lib/app-error.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { sizeIfThere } from "@k8sd/lib/read-file.ts";
 import { ensureDirectory, syncDirectory } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
 import type { Host } from "../../core/host/host.ts";
 import { conflictsError } from "../../core/host/preflight.ts";
+import { nodes } from "../../core/kube/resources.ts";
 import type { NodeContext } from "../../core/node/context.ts";
 import type { Executors, StepContext } from "../../core/operations/plan.ts";
+import { ownArchitecture, refuseArchitectures, runsOn } from "./architectures.ts";
 import { readImageArchive } from "./image-archive.ts";
 import { copyPath, type ImportInput, type ImportStep, sharedPath } from "./plan.ts";
 import { createImageArchives, type ImageArchive } from "./records.ts";
 
-export interface ImportDeps extends Pick<NodeContext, "connections"> {
+export interface ImportDeps extends Pick<NodeContext, "connections" | "log" | "now"> {
   readonly host: Pick<Host, "paths" | "preflight">;
 }
 
@@ -24,7 +26,14 @@ const spareBytes = 1.25 * 1024 ** 3;
 
 const found = z.object({
   archives: z.array(
-    z.object({ id: z.string(), name: z.string(), path: z.string(), bytes: z.number(), images: z.array(z.string()) }),
+    z.object({
+      id: z.string(),
+      name: z.string(),
+      path: z.string(),
+      bytes: z.number(),
+      images: z.array(z.string()),
+      architectures: z.array(z.string()).optional(),
+    }),
   ),
 });
 type FoundArchive = z.infer<typeof found>["archives"][number];
@@ -44,18 +53,28 @@ export function createImportExecutors(deps: ImportDeps): Executors<ImportStep, I
   const archivesOf = (context: Pick<StepContext, "added">): readonly FoundArchive[] =>
     found.parse(context.added()).archives;
 
+  async function architecturesOfNodes(signal: AbortSignal): Promise<readonly string[]> {
+    const { items } = await (await deps.connections().kube()).list(nodes, { signal });
+    return [ownArchitecture, ...items.flatMap(({ status }) => status?.nodeInfo?.architecture ?? [])];
+  }
+
   return {
     "read-archives": {
       run: async (_step, context) => {
         const archives: FoundArchive[] = [];
         for (const path of context.input.paths) {
+          const { name = basename(path) } = context.input;
           const tell = (done: number): void => {
-            const note = `bytes of ${basename(path)}`;
+            const note = `bytes of ${name}`;
             context.progress({ done, of: size, note });
           };
           const size = (await sizeIfThere(path)) ?? 0;
           const content = await readImageArchive(path, context.signal, everyMebibytes(64, tell));
-          archives.push({ ...content, images: [...content.images], name: basename(path), path });
+          const architectures = [...content.architectures];
+          if (!runsOn(architectures, ownArchitecture)) {
+            refuseArchitectures(path, architectures, await architecturesOfNodes(context.signal));
+          }
+          archives.push({ ...content, images: [...content.images], architectures, name, path });
         }
         const total = archives.reduce((sum, { bytes }) => sum + bytes, 0);
         const conflicts = await host.preflight.system({ freeDisk: spaceFor(total, host.paths) }, context.signal);
@@ -88,11 +107,23 @@ export function createImportExecutors(deps: ImportDeps): Executors<ImportStep, I
     "share-archives": {
       run: async (_step, context) => {
         const archives = archivesOf(context).map(({ path: _path, ...archive }): ImageArchive => archive);
-        await (await records()).add(archives, context.input.id, context.signal);
+        await (await records()).add(archives, { operation: context.input.id, now: deps.now() }, context.signal);
         context.commit(() => {});
       },
       // The answer to the write may have been lost.
       undo: async (_step, context) => (await records()).undo(context.input.id, context.signal),
+    },
+
+    "remove-superseded": {
+      run: async (_step, { signal }) => {
+        try {
+          await (await records()).removeSuperseded(signal);
+        } catch (error) {
+          signal.throwIfAborted();
+          // The import has succeeded. The next one tries again.
+          deps.log.warn({ error: errorText(error) }, "Cannot remove superseded archives");
+        }
+      },
     },
   };
 

@@ -13,12 +13,19 @@ export interface ArchiveContent {
   readonly bytes: number;
   /** Full names with tags. */
   readonly images: readonly string[];
+  /** Such as `arm64`, or `windows/amd64` for another system. */
+  readonly architectures: readonly string[];
 }
 
 /** `docker save` writes the first, every OCI archive the second. New versions of docker write both. */
 const dockerManifest = z.array(z.object({ RepoTags: z.array(z.string()).nullish() }));
 const ociIndex = z.object({
   manifests: z.array(z.object({ annotations: z.record(z.string(), z.string()).nullish() })),
+});
+const imageConfig = z.object({
+  architecture: z.string().regex(/^\w{1,32}$/),
+  os: z.string().regex(/^\w{1,32}$/),
+  rootfs: z.object({}),
 });
 const [dockerFile, ociFile] = ["manifest.json", "index.json"];
 const readBytes = 1024 * 1024;
@@ -45,8 +52,13 @@ export async function readImageArchive(
     }
   }
   let files: TarFiles = new Map();
+  // From the configurations that are there, because an index also names platforms that were left out.
+  const architectures = new Set<string>();
   const read = async (source: AsyncIterable<Buffer>): Promise<void> => {
-    files = await readTar(source, [dockerFile, ociFile]);
+    files = await readTar(source, [dockerFile, ociFile], (text) => {
+      const architecture = architectureIn(text);
+      if (architecture !== undefined) architectures.add(architecture);
+    });
   };
   const unpack = await decompressorOf(path);
   // Last, because only the pipeline handles its errors.
@@ -58,7 +70,19 @@ export async function readImageArchive(
     signal.throwIfAborted();
     throw refused(path, error instanceof TarError ? error.message : `it is damaged: ${errorText(error)}`, error);
   }
-  return { id: hash.digest("hex"), bytes, images: imagesIn(path, files) };
+  return { id: hash.digest("hex"), bytes, images: imagesIn(path, files), architectures: [...architectures].sort() };
+}
+
+function architectureIn(text: string): string | undefined {
+  try {
+    const { architecture, os } = imageConfig.parse(JSON.parse(text));
+    // An attestation looks like an image of an unknown platform.
+    if (architecture === "unknown") return undefined;
+    return os === "linux" ? architecture : `${os}/${architecture}`;
+  } catch {
+    // It is another file than an image's configuration.
+    return undefined;
+  }
 }
 
 async function decompressorOf(path: string) {

@@ -5,7 +5,7 @@ import type { Subsystem } from "../../core/subsystem.ts";
 import { createImagesApi } from "./api.ts";
 import { downloadSharedArchives } from "./download-shared-archives.ts";
 import { createImportExecutors } from "./executors.ts";
-import type { FailedImports } from "./import-images.ts";
+import type { ImportState } from "./import-images.ts";
 import { importLocalArchives } from "./import-local-archives.ts";
 import { importImagesOperation } from "./plan.ts";
 import { imageRoutes } from "./routes.ts";
@@ -27,13 +27,13 @@ export function createImages(core: Core): Subsystem {
     ],
     memberControllers: (member) => {
       if (!member.node.kubernetes) return [];
-      const failed: FailedImports = new Map();
+      const state: ImportState = { failed: new Map() };
       return [
-        importLocalArchives(core.self, core, failed),
+        importLocalArchives(core.self, core, state),
         downloadSharedArchives({
           host: core.host,
           notices: core.notices,
-          failed,
+          state,
           idleMs: idleMs[member.role],
           report: async (report, signal) =>
             member.isControlPlane

@@ -5,7 +5,7 @@ import { namesIn } from "@k8sd/lib/read-file.ts";
 import { readImageDigests } from "../../core/components/image-digests.ts";
 import type { Host } from "../../core/host/host.ts";
 import { type ContainerdImages, openContainerdImages } from "./containerd-images.ts";
-import { type ImportedArchives, readImportedArchives, saveImportedArchives } from "./imported-archives.ts";
+import { type ImportedArchives, isCurrent, readImportedArchives, saveImportedArchives } from "./imported-archives.ts";
 
 export interface SideloadLog {
   info(fields: Readonly<Record<string, unknown>>, message: string): void;
@@ -29,6 +29,13 @@ interface Failure extends FileVersion {
 /** The last failure of each archive, by its path below the directory of images. */
 export type FailedImports = Map<string, Failure>;
 
+/** What the controller that downloads archives and the one that imports them tell each other. */
+export interface ImportState {
+  readonly failed: FailedImports;
+  /** The times of the shared archives for this node, the earliest first. Undefined until a control plane has responded. */
+  shared?: ReadonlyMap<string, number>;
+}
+
 /** Each attempt reads the whole archive and writes to a disk that may be full. */
 const [retryMs, sharedRetryMs] = [600_000, 60_000];
 
@@ -50,31 +57,46 @@ interface Pass {
   readonly paths: Machine["paths"];
   readonly containerd: ContainerdImages;
   readonly imported: ImportedArchives;
+  /** The times of the shared archives, the earliest first. */
+  readonly shared: ReadonlyMap<string, number>;
+}
+
+/** Without word from the cluster, the node keeps to the imports that it has followed. */
+function followedImports(imported: ImportedArchives): ReadonlyMap<string, number> {
+  const times = [...imported].map(([name, { importedAt = 0 }]) => [name, importedAt] as const);
+  return new Map(times.filter(([name]) => isShared(name)).sort(([, a], [, b]) => a - b));
 }
 
 /**
  * Imports the image archives in `$SNAP_COMMON/images`, for hosts without a registry: those that are new or have
  * changed, and those with an image that is missing. Throws after the last archive when some could not be imported.
- * @param failed keeps failures between calls, so that an unchanged archive is not tried again at once
+ * Shared archives come last and in the order of their imports, so that the latest one has each image name.
+ * @param state keeps failures between calls, so that an unchanged archive is not tried again at once
  */
 export async function importImages(
   machine: Machine,
   log: SideloadLog,
   signal: AbortSignal,
-  failed: FailedImports = new Map(),
+  state: ImportState = { failed: new Map() },
 ): Promise<void> {
   const { paths } = machine;
+  const { failed } = state;
   const archives = await archivesIn(paths);
-  for (const name of failed.keys()) if (!archives.includes(name)) failed.delete(name);
   const imported = await readImportedArchives(paths);
   // A person may delete another archive only to save space.
   const removed = [...imported.keys()].filter((name) => isShared(name) && !archives.includes(name));
-  if (archives.length + removed.length === 0) return;
+  if (archives.length + removed.length === 0) return failed.clear();
   const socket = await versionOf(paths.containerd.socket);
-  const pass = { paths, imported, containerd: await openContainerdImages(machine, signal) };
+  const shared = state.shared ?? followedImports(imported);
+  const ordered = [
+    ...archives.filter((name) => !isShared(name)),
+    ...[...shared.keys()].filter((name) => archives.includes(name)),
+  ];
+  for (const name of failed.keys()) if (!ordered.includes(name)) failed.delete(name);
+  const pass = { paths, imported, shared, containerd: await openContainerdImages(machine, signal) };
   for (const name of removed) await forgetArchive(pass, name);
   const problems: string[] = [];
-  for (const name of archives) {
+  for (const name of ordered) {
     const version = await versionOf(join(paths.images, name));
     if (!needsImport(pass, name, version, failed.get(name))) continue;
     try {
@@ -102,24 +124,44 @@ async function versionOf(path: string): Promise<FileVersion> {
   return { size, modified: mtimeMs };
 }
 
+const isSame = (a: FileVersion | undefined, b: FileVersion): boolean => a?.size === b.size && a.modified === b.modified;
+
 function needsImport(pass: Pass, name: string, version: FileVersion, failure: Failure | undefined): boolean {
-  const isSame = ({ size, modified }: FileVersion): boolean => size === version.size && modified === version.modified;
   const known = pass.imported.get(name);
-  if (known !== undefined && isSame(known) && known.images.every(pass.containerd.has)) return false;
-  return failure === undefined || !isSame(failure) || isDue(name, failure);
+  const isComplete = isSame(known, version) && known?.images.every(pass.containerd.has);
+  if (isComplete && isCurrent(pass.imported, name, pass.shared.get(name) ?? 0)) return false;
+  return failure === undefined || !isSame(failure, version) || isDue(name, failure);
 }
 
-async function importArchive({ paths, containerd, imported }: Pass, name: string, version: FileVersion): Promise<void> {
+async function importArchive(pass: Pass, name: string, version: FileVersion): Promise<void> {
+  const { paths, containerd, imported, shared } = pass;
   await containerd.import(name, version.size);
   if (isShared(name)) await containerd.nameByOwnDigests(name);
-  imported.set(name, { ...version, images: await containerd.imagesOf(name) });
+  const images = await containerd.imagesOf(name);
+  const names = [...shared.keys()];
+  // A file that somebody has just put into the directory is the latest import on this node.
+  const isLatest = !isShared(name) && !isSame(imported.get(name), version);
+  if (!isLatest) markOverwritten(pass, names.slice(names.indexOf(name) + 1), images);
+  imported.set(name, { ...version, images, importedAt: shared.get(name) });
   await saveImportedArchives(paths, imported);
 }
 
+/** Has those of the archives imported again that contain one of the image names. */
+function markOverwritten({ imported }: Pass, archives: readonly string[], images: readonly string[]): void {
+  for (const name of archives) {
+    const known = imported.get(name);
+    if (known?.images.some((image) => images.includes(image))) imported.set(name, { ...known, overwritten: true });
+  }
+}
+
 /** Lets kubelet collect the archive's images, unless another archive has them too. */
-async function forgetArchive({ paths, containerd, imported }: Pass, name: string): Promise<void> {
-  const images = imported.get(name)?.images ?? [];
+async function forgetArchive(pass: Pass, name: string): Promise<void> {
+  const { paths, containerd, imported, shared } = pass;
+  const { images = [], importedAt = 0 } = imported.get(name) ?? {};
   imported.delete(name);
+  // Its names return to earlier archives, from which a node that joins later gets them too.
+  const earlier = [...shared].flatMap(([other, at]) => (at < importedAt ? [other] : []));
+  markOverwritten(pass, earlier, images);
   for (const image of images) {
     if (containerd.has(image) && !isOfArchive(imported, image)) await containerd.unpin(image);
   }

@@ -5,7 +5,7 @@ import type { NodeContext } from "../../core/node/context.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import { withPathsOf } from "../../core/node/spec.ts";
 import type { Controller } from "../../core/operations/controller.ts";
-import { archivesIn, type FailedImports, importImages } from "./import-images.ts";
+import { archivesIn, type ImportState, importImages } from "./import-images.ts";
 
 /** Pods that need a missing image try again within five minutes. */
 const lookMs = 60_000;
@@ -15,22 +15,23 @@ const failedMs = 10_000;
 
 /**
  * Imports new image archives, and deleted images of an archive.
- * @param failed tells others what could not be imported
+ * @param state gives the order of shared archives, and tells others what could not be imported
  */
 export function importLocalArchives(
   node: () => Pick<LocalNode, "spec">,
   { host, log }: Pick<NodeContext, "host" | "log">,
-  failed: FailedImports = new Map(),
+  state: ImportState = { failed: new Map() },
 ): Controller {
+  const { failed } = state;
   let last: { readonly files: string; readonly at: number } | undefined;
   return {
     name: "import-local-archives",
     reconcile: async (signal) => {
       const machine = withPathsOf(node(), host);
-      const files = await describeFiles(machine.paths);
+      const files = (await describeFiles(machine.paths)) + JSON.stringify([...(state.shared ?? [])]);
       const isKnown = last?.files === files && performance.now() - last.at < lookMs;
       if (isKnown && failed.size === 0) return glanceMs;
-      await importImages(machine, log, signal, failed);
+      await importImages(machine, log, signal, state);
       last = { files, at: performance.now() };
       return failed.size === 0 ? glanceMs : failedMs;
     },

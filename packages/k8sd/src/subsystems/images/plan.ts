@@ -5,9 +5,15 @@ export interface ImportInput {
   readonly id: string;
   /** Absolute paths of the archives. */
   readonly paths: readonly string[];
+  /** Replaces the file's name. */
+  readonly name?: string | undefined;
 }
 
-export type ImportStep = Bare<"read-archives"> | Bare<"copy-archives"> | Bare<"share-archives">;
+export type ImportStep =
+  | Bare<"read-archives">
+  | Bare<"copy-archives">
+  | Bare<"share-archives">
+  | Bare<"remove-superseded">;
 
 export const importImagesOperation = operationType<ImportStep, ImportInput>("import-images");
 
@@ -28,6 +34,7 @@ export function planImport(input: ImportInput, requestId: string): Plan<ImportSt
       { kind: "read-archives", title: "Read the archives and check free disk space", args: null },
       { kind: "copy-archives", title: "Copy the archives", args: null },
       { kind: "share-archives", title: "Offer them to all nodes", args: null },
+      { kind: "remove-superseded", title: "Remove superseded archives", args: null },
     ],
     commit: 2,
     commitsElsewhere: true,

@@ -9,15 +9,22 @@ export class TarError extends Error {}
 const blockSize = 512;
 /** Lists of images are far smaller. */
 const maxFileBytes = 16 * 1024 * 1024;
+/** The configuration of an image has some kilobytes. */
+const maxJsonBytes = 1024 * 1024;
 /** Accepts the V7 format, and reports "drain" after each chunk. */
 const options = { allowUnknownFormat: true, highWaterMark: 0 };
 
 /**
  * Reads an uncompressed tar archive to its end.
+ * @param onJson gets the other small files that begin like a JSON object
  * @returns the wanted files
  * @throws TarError when it is none or ends early
  */
-export async function readTar(source: AsyncIterable<Buffer>, wanted: readonly string[]): Promise<TarFiles> {
+export async function readTar(
+  source: AsyncIterable<Buffer>,
+  wanted: readonly string[],
+  onJson: (text: string) => void = () => {},
+): Promise<TarFiles> {
   const { default: tar } = await import("tar-stream");
   const archive = tar.extract(options);
   const files = new Map<string, string>();
@@ -27,14 +34,16 @@ export async function readTar(source: AsyncIterable<Buffer>, wanted: readonly st
   archive.on("entry", ({ name, type, size }, content, next) => {
     const path = name.replace(/^\.\//, "");
     const isKept = !end.isSeen() && wanted.includes(path) && type !== "directory" && size <= maxFileBytes;
+    const isSmall = !end.isSeen() && size <= maxJsonBytes;
     isArchive ||= !end.isSeen();
     end.expectAt(content.offset + blockSize + (type === "directory" ? 0 : Math.ceil(size / blockSize) * blockSize));
     const parts: Buffer[] = [];
     content.on("data", (part) => {
-      if (isKept) parts.push(part as Buffer);
+      if (isKept || isSmall) parts.push(part as Buffer);
     });
     content.on("end", () => {
       if (isKept) files.set(path, Buffer.concat(parts).toString("utf8"));
+      else if (parts[0]?.toString("latin1", 0, 1) === "{") onJson(Buffer.concat(parts).toString("utf8"));
       next();
     });
   });

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ArchiveProgress } from "@k8sd/api-types";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
-import { createLedgerStore } from "../../core/ledger/store.ts";
+import { createLedgerStore, type Write } from "../../core/ledger/store.ts";
 
 /** An archive of container images that all nodes import. */
 export interface ImageArchive {
@@ -11,11 +11,17 @@ export interface ImageArchive {
   readonly name: string;
   readonly bytes: number;
   readonly images: readonly string[];
+  /** Absent, like the time, when an earlier release imported it. */
+  readonly architectures?: readonly string[] | undefined;
+  /** Milliseconds since the Unix epoch. For each image name, the archive with the latest time wins. */
+  readonly importedAt?: number;
 }
 
 interface StoredArchive extends ImageArchive {
   /** The import that added it. */
   readonly operation: string;
+  /** The record that this import replaced, for its undo. */
+  readonly before?: StoredArchive | undefined;
 }
 
 interface NodeReport {
@@ -26,43 +32,77 @@ interface NodeReport {
 const archivesPrefix = "k8sd/images/archives/";
 const reportsPrefix = "k8sd/images/nodes/";
 
+/**
+ * Returns the archive's images that later archives replace, for all of its architectures.
+ * @param all the earliest import first
+ */
+export function replacedImages(archive: ImageArchive, all: readonly ImageArchive[]): readonly string[] {
+  const later = all.slice(all.indexOf(archive) + 1);
+  return archive.images.filter((image) => {
+    const others = later.filter(({ images }) => images.includes(image));
+    const covered = others.flatMap(({ architectures = [] }) => architectures);
+    return others.length > 0 && (archive.architectures ?? []).every((each) => covered.includes(each));
+  });
+}
+
 /** The image archives of the cluster, and how far each node is with them. */
 export function createImageArchives(datastore: Pick<Datastore, "range" | "txn">) {
   const store = createLedgerStore(datastore);
+  /** The earliest import first. Earlier releases recorded no time, so the order of their writes decides. */
   const stored = async (signal: AbortSignal) =>
-    (await store.list<StoredArchive>(archivesPrefix, signal)).map(({ value }) => value);
-  const remove = (ids: readonly string[], signal: AbortSignal): Promise<void> =>
-    store.write(
-      ids.map((id) => ({ key: archivesPrefix + id, value: undefined })),
-      signal,
+    (await store.list<StoredArchive>(archivesPrefix, signal)).toSorted(
+      (a, b) => (a.value.importedAt ?? 0) - (b.value.importedAt ?? 0) || a.revision - b.revision,
     );
+  const writeOf = (id: string, value: StoredArchive | undefined): Write => ({ key: archivesPrefix + id, value });
 
   return {
+    /** The earliest import first. */
     list: async (signal: AbortSignal): Promise<readonly ImageArchive[]> =>
-      (await stored(signal)).map(({ id, name, bytes, images }) => ({ id, name, bytes, images })),
+      (await stored(signal)).map(({ value: { operation: _operation, before: _before, ...archive } }) => archive),
 
-    /** Keeps archives that are there already. */
-    add: async (archives: readonly ImageArchive[], operation: string, signal: AbortSignal): Promise<void> => {
-      const known = new Set((await stored(signal)).map(({ id }) => id));
-      const added = archives.filter(({ id }) => !known.has(id));
-      if (added.length === 0) return;
-      await store.write(
-        added.map((archive) => ({ key: archivesPrefix + archive.id, value: { ...archive, operation } })),
-        signal,
-      );
+    /** Makes the archives the latest ones, in their order, also those that are there already. Idempotent. */
+    add: async (
+      archives: readonly ImageArchive[],
+      { operation, now }: { readonly operation: string; readonly now: number },
+      signal: AbortSignal,
+    ): Promise<void> => {
+      const known = (await stored(signal)).map(({ value }) => value);
+      if (known.some((archive) => archive.operation === operation)) return;
+      // Later than all others, also when the clocks of the control planes differ.
+      const first = Math.max(now, (known.at(-1)?.importedAt ?? 0) + 1);
+      const added = archives.map((archive, index): StoredArchive => {
+        const earlier = known.find(({ id }) => id === archive.id);
+        const before = earlier && { ...earlier, before: undefined };
+        return { ...archive, importedAt: first + index, operation, before };
+      });
+      // A transaction cannot write a key twice, and two files may be equal.
+      const byId = new Map(added.map((archive) => [archive.id, writeOf(archive.id, archive)]));
+      await store.write([...byId.values()], signal);
     },
 
-    /** Removes what an import has added. */
+    /** Takes back what an import has added or made the latest. */
     undo: async (operation: string, signal: AbortSignal): Promise<void> => {
-      const added = (await stored(signal)).filter((archive) => archive.operation === operation);
+      const added = (await stored(signal)).filter(({ value }) => value.operation === operation);
       if (added.length > 0)
-        await remove(
-          added.map(({ id }) => id),
+        await store.write(
+          added.map(({ value }) => writeOf(value.id, value.before)),
           signal,
         );
     },
 
-    remove,
+    remove: (id: string, signal: AbortSignal): Promise<void> => store.write([writeOf(id, undefined)], signal),
+
+    /** Removes the archives whose images are all in later ones. */
+    removeSuperseded: async (signal: AbortSignal): Promise<void> => {
+      const all = await stored(signal);
+      const archives = all.map(({ value }) => value);
+      for (const seen of all) {
+        if (replacedImages(seen.value, archives).length < seen.value.images.length) continue;
+        const write = writeOf(seen.value.id, undefined);
+        // The guard spares an archive that another control plane has just imported again.
+        await store.swap([{ key: write.key, seen }], [write], signal);
+      }
+    },
 
     reports: async (signal: AbortSignal): Promise<ReadonlyMap<string, NodeReport["archives"]>> =>
       new Map((await store.list<NodeReport>(reportsPrefix, signal)).map(({ value }) => [value.id, value.archives])),

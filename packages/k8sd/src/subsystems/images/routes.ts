@@ -5,8 +5,8 @@ import type { ImagesApi } from "./api.ts";
 export function imageRoutes(api: ImagesApi): readonly Endpoint[] {
   return [
     answers("listImages", ({ signal }) => api.list(signal)),
-    starts("importImages", ({ requestId }, { path, timeout }) =>
-      api.import({ path, timeoutMs: toMs(timeout) }, { requestId }),
+    starts("importImages", ({ requestId }, { path, name, timeout }) =>
+      api.import({ path, name, timeoutMs: toMs(timeout) }, { requestId }),
     ),
     answers("removeImages", async ({ id, signal }) => {
       await api.remove(id, signal);

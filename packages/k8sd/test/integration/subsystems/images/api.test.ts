@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { makeImage } from "../../../../../../packaging/upstream/images/oci.ts";
+import { type ImageOptions, makeImage } from "../../../../../../packaging/upstream/images/oci.ts";
 import { createPaths, type Paths } from "../../../../src/core/host/paths.ts";
 import type { StoredMember } from "../../../../src/core/ledger/records.ts";
 import type { NodeContext } from "../../../../src/core/node/context.ts";
@@ -17,18 +17,19 @@ import { createRunner } from "../../../../src/core/operations/runner.ts";
 import { createPeerClient } from "../../../../src/core/peers/client.ts";
 import { fingerprint } from "../../../../src/core/pki/fingerprint.ts";
 import { createImagesApi } from "../../../../src/subsystems/images/api.ts";
+import { ownArchitecture } from "../../../../src/subsystems/images/architectures.ts";
 import { downloadSharedArchives } from "../../../../src/subsystems/images/download-shared-archives.ts";
 import { createImportExecutors } from "../../../../src/subsystems/images/executors.ts";
+import type { ImportState } from "../../../../src/subsystems/images/import-images.ts";
 import { importImagesOperation } from "../../../../src/subsystems/images/plan.ts";
+import { createImageArchives } from "../../../../src/subsystems/images/records.ts";
 import { bootstrap, createNode } from "../membership/join/nodes.ts";
 import { createTestCluster, signal, type TestCluster } from "../membership/tokens/support.ts";
 
-const archive = makeImage({
-  name: "registry.test/web:1",
-  architecture: "amd64",
-  files: [],
-  entrypoint: ["/web"],
-}).archive;
+const name = "registry.test/web:1";
+const build = (version: string, more: Partial<ImageOptions> = {}) =>
+  makeImage({ name, architecture: ownArchitecture, files: [], entrypoint: ["/web", version], ...more }).archive;
+const archive = build("1");
 
 let base: string;
 let cluster: TestCluster;
@@ -42,7 +43,7 @@ afterEach(async () => {
 });
 
 /** A member of the cluster with its own directories, and without containerd. */
-async function createMember(name: string) {
+async function createMember(name: string, architectures = [ownArchitecture]) {
   const key = createHash("sha256").update(name).digest("hex");
   const paths = createPaths({ root: join(base, name), snap: "/snap", snapCommon: join(base, name, "common") });
   const { datastore } = cluster.controlPlane();
@@ -62,12 +63,15 @@ async function createMember(name: string) {
   const put = { op: "put", key: `k8sd/members/${record.id}`, value: JSON.stringify(record) } as const;
   await datastore.txn({ success: [founder, put] });
   const host = { paths, preflight: { system: async () => [] } } as unknown as NodeContext["host"];
-  const connections = () => ({ datastore: async () => datastore }) as unknown as ReturnType<NodeContext["connections"]>;
+  const items = architectures.map((architecture) => ({ status: { nodeInfo: { architecture } } }));
+  const kube = async () => ({ list: async () => ({ items }) });
+  const connections = () =>
+    ({ datastore: async () => datastore, kube }) as unknown as ReturnType<NodeContext["connections"]>;
   const journal = createJournal(openNodeDb(":memory:"), cluster.now);
   const runner = createRunner({ journal, log: pino({ level: "silent" }), now: cluster.now });
   runner.register(importImagesOperation, {
     input: storedAsIs(),
-    executors: createImportExecutors({ host, connections }),
+    executors: createImportExecutors({ host, connections, log: pino({ level: "silent" }), now: cluster.now }),
   });
   const images = createImagesApi({
     connections,
@@ -77,11 +81,12 @@ async function createMember(name: string) {
     contact: () => "answers",
   });
   const notices = createNotices();
+  const state: ImportState = { failed: new Map() };
   const follow = (from: Paths | undefined) =>
     downloadSharedArchives({
       host,
       notices,
-      failed: new Map(),
+      state,
       idleMs: 5_000,
       isBusy: () => journal.unfinished().length > 0,
       report: (report, abort) => images.report(report, { key }, abort),
@@ -98,12 +103,16 @@ async function createMember(name: string) {
   const importAll = async () => {
     const names = (await readdir(paths.sharedImages)).map((file) => [
       `shared/${file}`,
-      { size: 0, modified: 0, images: [] },
+      { size: 0, modified: 0, images: [], importedAt: state.shared?.get(`shared/${file}`) },
     ]);
     await mkdir(join(paths.importedImages, ".."), { recursive: true });
     await writeFile(paths.importedImages, JSON.stringify(Object.fromEntries(names)));
   };
-  return { paths, images, notices, follow, importFrom, importAll };
+  const importAs = async (file: string, content: Buffer) => {
+    await writeFile(join(base, file), content);
+    return importFrom(join(base, file));
+  };
+  return { paths, images, notices, state, datastore, follow, importFrom, importAs, importAll };
 }
 
 const statesOf = async ({ images }: Awaited<ReturnType<typeof createMember>>) =>
@@ -137,6 +146,59 @@ test("every node fetches what one has imported, also one that joins later, and d
   await n1.images.remove(archives[0]?.id ?? "", signal());
   for (const follower of [own, other]) await follower.reconcile(signal());
   expect([await readdir(n1.paths.sharedImages), await readdir(n2.paths.sharedImages)]).toEqual([[], []]);
+});
+
+test("the latest import of a tag is the last for every node, and an archive without a tag of its own goes", async () => {
+  const n1 = await createMember("n1");
+  const listed = async () => (await n1.images.list(signal())).archives.map((each) => [each.name, each.replaced]);
+  const both = build("both", { alsoNamed: ["registry.test/db:1"] });
+  await n1.importAs("both.tar", both);
+  for (const version of ["1", "2", "3", "2"]) await n1.importAs(`${version}.tar`, build(version));
+  expect(await listed()).toEqual([
+    ["both.tar", [name]],
+    ["2.tar", []],
+  ]);
+  const follower = n1.follow(undefined);
+  await follower.reconcile(signal());
+  await n1.importAll();
+  await follower.reconcile(signal());
+  const ids = (await n1.images.list(signal())).archives.map(({ id }) => `shared/${id}.tar`);
+  expect([...(n1.state.shared?.keys() ?? [])]).toEqual(ids);
+  expect(await readdir(n1.paths.sharedImages)).toHaveLength(2);
+
+  await n1.importAs("again.tar", both);
+  expect(await statesOf(n1)).toEqual([["again.tar", "n1 waiting"]]);
+  for (let round = 0; round < 2; round++) expect(await follower.reconcile(signal())).toBe(1_000);
+  expect(await statesOf(n1)).toEqual([["again.tar", "n1 importing"]]);
+});
+
+test("the undo of an import puts a known archive back in its place", async () => {
+  const records = createImageArchives((await createMember("n1")).datastore);
+  const archives = (...ids: string[]) => ids.map((id) => ({ id, name: id, bytes: 1, images: [name] }));
+  const ids = async () => (await records.list(signal())).map(({ id }) => id).join("");
+  await records.add(archives("b", "a"), { operation: "first", now: 5_000 }, signal());
+  // This control plane's clock is behind.
+  for (let run = 0; run < 2; run++) await records.add(archives("b", "c", "c"), { operation: "second", now: 1_000 }, signal());
+  expect(await ids()).toBe("abc");
+  await records.undo("second", signal());
+  expect(await ids()).toBe("ba");
+});
+
+test("an archive for another architecture is refused by name, unless a node has it", async () => {
+  const other = build("1", { architecture: "riscv64" });
+  await expect((await createMember("n1")).importAs("other.tar", other)).rejects.toThrow(
+    `other.tar: its images are for the architecture riscv64, not ${ownArchitecture}`,
+  );
+  const n1 = await createMember("n1", [ownArchitecture, "riscv64"]);
+  await n1.importAs("own.tar", archive);
+  await n1.importAs("other.tar", other);
+  const follower = n1.follow(undefined);
+  for (let round = 0; round < 2; round++) await follower.reconcile(signal());
+  expect(await statesOf(n1)).toEqual([
+    ["own.tar", "n1 importing"],
+    ["other.tar", "n1 skipped"],
+  ]);
+  expect(n1.state.shared?.size).toBe(1);
 });
 
 test("a wrong file among others is refused, and nothing is changed", async () => {

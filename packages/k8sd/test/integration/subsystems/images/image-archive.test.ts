@@ -54,6 +54,15 @@ describe("reads the names in an archive", () => {
   });
 });
 
+test("reads the architectures of the images that an archive contains", async () => {
+  const config = (os: string, architecture: string) =>
+    file(`blobs/sha256/${os}${architecture}`, { os, architecture, rootfs: {} });
+  const left = file("blobs/sha256/list", { manifests: [{ platform: { os: "linux", architecture: "s390x" } }] });
+  const configs = [config("linux", "arm64"), config("unknown", "unknown"), config("windows", "amd64")];
+  const archive = writeTar([...configs, left, file("broken", "{"), file("manifest.json", [{ RepoTags: ["web:2"] }])]);
+  expect((await read(archive)).architectures).toEqual(["arm64", "windows/amd64"]);
+});
+
 describe("refuses with the reason", () => {
   const whole = docker(["web:2"]);
   test.each([

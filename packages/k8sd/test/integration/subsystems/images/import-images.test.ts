@@ -1,5 +1,5 @@
-import { mkdir, rm, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { Run } from "../../../../src/core/host/run.ts";
 import { importImages } from "../../../../src/subsystems/images/import-images.ts";
@@ -68,9 +68,49 @@ test("images of the whole cluster also get the names by which kubelet finds a di
     const stdout = argv.includes("--quiet") || !argv.includes("list") ? "" : table;
     return { exitCode: 0, stdout, stderr: "" };
   };
-  await importImages({ paths, run }, log, signal);
+  await importImages({ paths, run }, log, signal, { failed: new Map(), shared: new Map([["shared/0a1b.tar", 1]]) });
   const exact = "registry.test:5000/web@sha256:0a";
   expect(tagged).toEqual([["tag", "--local", "--force", "registry.test:5000/web:1", exact]]);
+});
+
+test("each tag comes from the latest shared archive, whatever arrives, goes or is repaired later", async () => {
+  await using node = await temporaryNode();
+  const { paths } = node.spec();
+  /** The archive and its label by tag. An archive's text lists its tags. */
+  const tags = new Map<string, { readonly archive: string; readonly label: string }>();
+  let imports = 0;
+  const run: Run = async (argv) => {
+    const last = argv.at(-1) ?? "";
+    if (argv.includes("import")) {
+      imports += 1;
+      const from = { archive: basename(last, ".tar"), label: argv.at(-2) ?? "" };
+      for (const tag of (await readFile(last, "utf8")).split(" ")) tags.set(tag, from);
+    }
+    const [, value = ""] = last.split("==");
+    const listed = [...tags].flatMap(([tag, { label }]) => (label.endsWith(value) ? [tag] : []));
+    return { exitCode: 0, stdout: argv.includes("--quiet") ? listed.join("\n") : "", stderr: "" };
+  };
+  const webAfter = async (times?: Readonly<Record<string, number>>) => {
+    const shared = times && { shared: new Map(Object.entries(times).map(([id, at]) => [`shared/${id}.tar`, at])) };
+    imports = 0;
+    await importImages({ paths, run }, log, signal, { failed: new Map(), ...shared });
+    return [tags.get("web")?.archive, imports];
+  };
+  await mkdir(paths.sharedImages, { recursive: true });
+  await writeFile(join(paths.sharedImages, "a.tar"), "web");
+  expect(await webAfter()).toEqual([undefined, 0]);
+  expect(await webAfter({ b: 1, a: 2 })).toEqual(["a", 1]);
+  await writeFile(join(paths.sharedImages, "b.tar"), "web db");
+  expect(await webAfter({ b: 1, a: 2 })).toEqual(["a", 2]);
+  expect(await webAfter({ b: 1, a: 2 })).toEqual(["a", 0]);
+  tags.delete("db");
+  expect(await webAfter()).toEqual(["a", 2]);
+  expect(await webAfter({ a: 2, b: 3 })).toEqual(["b", 1]);
+  expect(await webAfter({ b: 3, a: 4 })).toEqual(["a", 1]);
+  await rm(join(paths.sharedImages, "a.tar"));
+  expect(await webAfter({ b: 3 })).toEqual(["b", 1]);
+  await writeFile(join(paths.images, "own.tar"), "web");
+  expect(await webAfter({ b: 3 })).toEqual(["own", 1]);
 });
 
 test("an import that a restart of containerd interrupted is repeated in the next pass", async () => {
@@ -85,9 +125,9 @@ test("an import that a restart of containerd interrupted is repeated in the next
     await rm(socket);
     throw new Error("connection reset");
   };
-  const failed = new Map();
-  await expect(importImages({ paths, run: stopping }, log, signal, failed)).rejects.toThrow("a.tar: connection reset");
-  await importImages({ paths, run: ctr.run }, log, signal, failed);
+  const state = { failed: new Map() };
+  await expect(importImages({ paths, run: stopping }, log, signal, state)).rejects.toThrow("a.tar: connection reset");
+  await importImages({ paths, run: ctr.run }, log, signal, state);
   expect(ctr.imports).toHaveLength(1);
 });
 
