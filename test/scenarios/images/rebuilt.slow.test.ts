@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ownArchitecture } from "@k8sd/k8sd/subsystems/images/architectures.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type ImageOptions, makeImage } from "../../../packaging/upstream/images/oci.ts";
-import { becomesReady, bootstrap, k8s } from "../../expect-node.ts";
+import { becomesReady, bootstrap, k8s, statusText } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
@@ -79,5 +79,17 @@ describe.skipIf(reason !== undefined)("an image that is rebuilt under one tag", 
     const other = await founder.tryRun(["sh", "-c", "cat /root/shop.tar | k8s images import /dev/stdin"]);
     expect(other.stderr).toContain(`stdin: its images are for the architecture riscv64, not ${ownArchitecture}`);
     expect((await k8s(founder, ["images", "import", "-"], { stdin: "" })).stderr).toContain("stdin: it is empty");
+  });
+
+  test("is named in the status when a node's own directory has it for another architecture or in another format", async () => {
+    const folder = "/var/snap/k8s/common/images";
+    await build("1", { architecture: "riscv64" });
+    await founder.run("k8s", "status", "--wait-ready");
+    expect(await statusText(founder)).not.toMatch(/is not (read|imported)|no effect/);
+    for (const file of ["shop.tar", "shop.tar.xz"]) await founder.run("cp", "/root/shop.tar", `${folder}/${file}`);
+    await expect
+      .poll(() => statusText(founder), soon)
+      .toContain("shop.tar: its images are for the architecture riscv64");
+    await expect.poll(() => statusText(founder), soon).toContain("shop.tar.xz is not imported");
   });
 });

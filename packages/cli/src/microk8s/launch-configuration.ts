@@ -79,6 +79,13 @@ export function readLaunchConfiguration(text: string): Launch {
   ignored.push(...Object.keys(network).flatMap((key) => (rangeKeys.test(key) ? [] : [`extraCNIEnv.${key}`])));
   const join = wanted === undefined ? undefined : joinOf(fieldsOf(wanted, "join"));
   if (join?.worker && token !== "") ignored.push("persistentClusterToken of a worker");
+  if (join?.worker) {
+    const unused = Object.keys(rest).filter((key) => controlPlaneKeys.test(nodeKeys[key] ?? ""));
+    ignored.push(...unused.map((key) => `${key} of a worker`));
+  }
+  // The cluster has its features and ranges already.
+  if (join !== undefined && addons.length > 0) ignored.push("addons of a joining node");
+  if (join !== undefined && Object.keys(rangesOf(network)).length > 0) ignored.push("ranges of a joining node");
   return {
     // k8sd validates both.
     cluster: { "cluster-config": config, ...rangesOf(network), ...(isOpen ? { "disable-rbac": true } : {}) },

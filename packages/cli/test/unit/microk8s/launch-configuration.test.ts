@@ -105,6 +105,15 @@ test.each([
   expect([cluster["pod-cidr"], cluster["service-cidr"], ignored]).toEqual([pods, services, []]);
 });
 
+test("a joining worker names the settings of the cluster and of control planes", () => {
+  const text = `addons: [{ name: ingress }]
+extraSANs: [a.example]
+extraCNIEnv: { IPv6_SUPPORT: true }
+join: { url: a, worker: true }`;
+  const ignored = ["extraSANs of a worker", "addons of a joining node", "ranges of a joining node"];
+  expect(readLaunchConfiguration(text).ignored).toEqual(ignored);
+});
+
 test("arguments may be numbers, and a worker names the token that it cannot use", () => {
   const text = `extraKubeletArgs: { --max-pods: 250, --v: null }
 persistentClusterToken: my-token-with-32-random-characters

@@ -11,10 +11,10 @@ import {
 } from "@k8sd/api-types";
 import type { z } from "zod";
 import { suppliedProblems } from "../pki/check.ts";
-import { annotationWarnings } from "./annotations.ts";
 import { usesOwnDatastore } from "./datastore-servers.ts";
 import { applyNewClusterDefaults } from "./defaults.ts";
 import { joinProblems, splitBootstrap } from "./from-bootstrap.ts";
+import { annotationWarnings, dormantSettings } from "./ineffective-settings.ts";
 import type { Problem } from "./problems.ts";
 import { keysOf, type Parsed, parse, parseText, readDocument } from "./read-document.ts";
 import { storedForm, userFacingProblems } from "./user-facing.ts";
@@ -60,7 +60,7 @@ export const documents = {
   bootstrap: define(bootstrapConfig, {
     section: "cluster-config.",
     problems: bootstrapProblems,
-    warnings: (config) => annotationWarnings(config["cluster-config"]?.annotations),
+    warnings: bootstrapWarnings,
   }),
   "control-plane": define(controlPlaneJoinConfig, {
     problems: (config) => [...joinProblems(config), ...certificateProblems(config, "control-plane")],
@@ -71,7 +71,7 @@ export const documents = {
   cluster: define(userFacingClusterConfig, {
     partial: true,
     problems: clusterProblems,
-    warnings: (config) => annotationWarnings(config.annotations),
+    warnings: annotationWarnings,
   }),
   datastore: define(datastoreConfig, {
     problems: (config) => bootstrapProblems({ "datastore-type": "external", ...config }),
@@ -148,6 +148,11 @@ function byPlace({ at: a }: Problem, { at: b }: Problem): number {
 function bootstrapProblems(config: BootstrapConfig): readonly Problem[] {
   const { cluster, problems } = splitBootstrap(config);
   return [...problems, ...problemsOf(applyNewClusterDefaults(cluster)), ...certificateProblems(config, "bootstrap")];
+}
+
+function bootstrapWarnings(config: BootstrapConfig): readonly Problem[] {
+  const { cluster } = splitBootstrap(config);
+  return [...annotationWarnings(cluster), ...dormantSettings(applyNewClusterDefaults(cluster), config)];
 }
 
 /** A part is valid if some cluster fits it, so missing keys that other keys depend on get suitable values. */

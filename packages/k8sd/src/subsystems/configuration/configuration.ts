@@ -14,6 +14,7 @@ import { createConfigureExecutors } from "./change/executors.ts";
 import { configureOperation } from "./change/plan.ts";
 import { labelNodes } from "./label-nodes.ts";
 import { labelOwnNode } from "./label-own-node.ts";
+import { noteIgnoredSettings } from "./note-ignored-settings.ts";
 import { publishConfigMap } from "./publish-config-map.ts";
 import { configurationRoutes } from "./routes.ts";
 
@@ -40,6 +41,7 @@ export function createConfiguration(core: Core): Subsystem & { readonly api: Con
       const { name, paths } = node.spec;
       const ledger = async (): Promise<Ledger> => createLedger(await datastore());
       return [
+        noteIgnoredSettings(core.self, core.notices),
         node.kubernetes && afterApiServer(labelOwnNode({ name, paths, kube: kubeAs("kubelet"), versions })),
         hasApiServer && afterApiServer(labelNodes(() => core.self().spec, { kube, members, ledger })),
         hasApiServer && afterApiServer(publishConfigMap({ config, datastore, kube, seal })),

@@ -13,13 +13,14 @@ export function runsOn(architectures: readonly string[] | undefined, node: strin
   return architectures.some((each) => each === node || each === alsoRuns[node]);
 }
 
+export function otherArchitecture(architectures: readonly string[], nodes: readonly string[]): string {
+  return `its images are for the architecture ${architectures.join(", ")}, not ${[...new Set(nodes)].join(" or ")}`;
+}
+
 /** Throws unless one of the nodes can run an image of the archive. */
 export function refuseArchitectures(path: string, architectures: readonly string[], nodes: readonly string[]): void {
   if (nodes.some((node) => runsOn(architectures, node))) return;
-  const wanted = [...new Set(nodes)];
-  throw new AppError(
-    "invalid",
-    `cannot import ${path}: its images are for the architecture ${architectures.join(", ")}, not ${wanted.join(" or ")}`,
-    { remedy: `Build or pull them with '--platform linux/${wanted[0]}'.` },
-  );
+  throw new AppError("invalid", `cannot import ${path}: ${otherArchitecture(architectures, nodes)}`, {
+    remedy: `Build or pull them with '--platform linux/${nodes[0]}'.`,
+  });
 }

@@ -16,7 +16,7 @@ import { spaceFor } from "./executors.ts";
 import { readImageArchive } from "./image-archive.ts";
 import { type ImportState, isDue } from "./import-images.ts";
 import { type ImportedArchives, isCurrent, readImportedArchives } from "./imported-archives.ts";
-import { partPath, sharedPath } from "./plan.ts";
+import { partPath, sharedFileName, sharedPath } from "./plan.ts";
 import { currentProgress, isDone } from "./progress.ts";
 
 export interface ImageFollowerDeps {
@@ -114,7 +114,7 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
   return {
     name: "download-shared-archives",
     reconcile: async (signal) => {
-      const files = await namesIn(directory);
+      const files = (await namesIn(directory)).filter((file) => sharedFileName.test(file));
       // An import copies its archives before it adds them to the list.
       const mayRemove = !deps.isBusy();
       let states: Awaited<ReturnType<typeof report>>;

@@ -4,7 +4,9 @@ import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { namesIn } from "@k8sd/lib/read-file.ts";
 import { readImageDigests } from "../../core/components/image-digests.ts";
 import type { Host } from "../../core/host/host.ts";
+import { otherArchitecture, ownArchitecture, runsOn } from "./architectures.ts";
 import { type ContainerdImages, openContainerdImages } from "./containerd-images.ts";
+import { readImageArchive } from "./image-archive.ts";
 import { type ImportedArchives, isCurrent, readImportedArchives, saveImportedArchives } from "./imported-archives.ts";
 
 export interface SideloadLog {
@@ -40,7 +42,7 @@ export interface ImportState {
 const [retryMs, sharedRetryMs] = [600_000, 60_000];
 
 /** True for an archive of `k8s images import`. */
-const isShared = (name: string): boolean => name.includes("/");
+export const isShared = (name: string): boolean => name.includes("/");
 
 /** True when an archive that could not be imported is tried again. Somebody waits for a shared one. */
 export const isDue = (name: string, { at }: Failure): boolean =>
@@ -107,8 +109,9 @@ export async function importImages(
       signal.throwIfAborted();
       // A restart of containerd replaces its socket. The archive is not at fault then, so the next pass tries it again.
       const hasRestarted = (await versionOf(paths.containerd.socket)).modified !== socket.modified;
-      if (!hasRestarted) failed.set(name, { ...version, at: Date.now(), reason: errorText(error) });
-      problems.push(`${name}: ${errorText(error)}`);
+      const reason = await reasonFor(error, join(paths.images, name), signal);
+      if (!hasRestarted) failed.set(name, { ...version, at: Date.now(), reason });
+      problems.push(`${name}: ${reason}`);
     }
   }
   await nameImagesOfFeatures(pass);
@@ -116,6 +119,14 @@ export async function importImages(
   throw new AppError("unavailable", `cannot import all archives in ${paths.images}: ${problems.join("; ")}`, {
     remedy: "Check that these archives are complete and that the disk has free space.",
   });
+}
+
+/** containerd says only that an image for another architecture "might be filtered out". */
+async function reasonFor(error: unknown, path: string, signal: AbortSignal): Promise<string> {
+  const text = errorText(error);
+  if (!/filtered out|no match for platform/.test(text)) return text;
+  const { architectures = [] } = (await readImageArchive(path, signal).catch(() => undefined)) ?? {};
+  return runsOn(architectures, ownArchitecture) ? text : otherArchitecture(architectures, [ownArchitecture]);
 }
 
 async function versionOf(path: string): Promise<FileVersion> {

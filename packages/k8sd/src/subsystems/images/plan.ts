@@ -24,6 +24,9 @@ export const copyPath = (directory: string, id: string): string => join(director
 /** The unfinished copy from another node, which the next attempt continues. */
 export const partPath = (directory: string, id: string): string => join(directory, `.${id}.part`);
 
+/** Matches the names of all three. Other files in the directory are not k8sd's. */
+export const sharedFileName = /^\.?[0-9a-f]{64}\.(tar|copy|part)$/;
+
 /** Afterwards the ledger has the archives, and every node fetches and imports them, also those that join later. */
 export function planImport(input: ImportInput, requestId: string): Plan<ImportStep, ImportInput, undefined> {
   return {

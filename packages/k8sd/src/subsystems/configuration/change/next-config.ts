@@ -9,6 +9,8 @@ import {
   syntaxRemedy,
   type WrittenArgument,
 } from "../../../core/config/arguments.ts";
+import { configDifferences } from "../../../core/config/differences.ts";
+import { annotationWarnings, dormantSettings } from "../../../core/config/ineffective-settings.ts";
 import { mergeClusterConfig } from "../../../core/config/merge.ts";
 import { type ClusterConfig, emptyClusterConfig, nodeServices } from "../../../core/config/types.ts";
 
@@ -39,7 +41,21 @@ export function nextConfig(before: ClusterConfig, { change, edits = [], force = 
     config = withEdit(config, edit);
   }
   if (!force) refuseLostEncryption(before, config);
-  return { config, warnings: [...droppedArguments(before, merged, config), ...absent] };
+  return {
+    config,
+    warnings: [...droppedArguments(before, merged, config), ...absent, ...withoutEffect(before, config)],
+  };
+}
+
+/** Names only the keys that this change sets, so that disabling a feature does not list its settings. */
+function withoutEffect(before: ClusterConfig, after: ClusterConfig): readonly string[] {
+  const changed = new Set(configDifferences(before, after).map(({ key }) => key));
+  const found = [...annotationWarnings(after), ...dormantSettings(after)]
+    .filter(({ field, entry }) => changed.has(entry === undefined ? field : `${field}.${entry}`))
+    .map(({ message, remedy }) => `${message}. ${remedy}`);
+  const [old, taints] = [before, after].map((config) => clusterArguments(config).kubelet?.["--register-with-taints"]);
+  if (!taints || taints === old) return found;
+  return [...found, "--register-with-taints has no effect on nodes that have joined already. Use 'k8s kubectl taint'."];
 }
 
 function argumentsOf({ annotations }: ClusterConfig, component: string): readonly WrittenArgument[] {

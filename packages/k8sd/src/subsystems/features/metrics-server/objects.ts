@@ -1,4 +1,5 @@
 import { featureImages } from "../../../core/components/feature-images.ts";
+import { annotation } from "../../../core/config/annotations.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import type { Manifest, RoleRef, Subject } from "../../../core/kube/resources.ts";
 import type { FeatureFacts } from "../common/feature.ts";
@@ -136,6 +137,6 @@ function deployment(config: Pick<ClusterConfig, "annotations">): Manifest {
 function imageOf({ annotations = {} }: Pick<ClusterConfig, "annotations">): string {
   const image = featureImages["metrics-server"];
   const tagAt = image.lastIndexOf(":");
-  const repository = annotations["k8sd/v1alpha1/metrics-server/image-repo"] || image.slice(0, tagAt);
-  return `${repository}:${annotations["k8sd/v1alpha1/metrics-server/image-tag"] || image.slice(tagAt + 1)}`;
+  const repository = annotations[annotation.metricsServerRepository] || image.slice(0, tagAt);
+  return `${repository}:${annotations[annotation.metricsServerTag] || image.slice(tagAt + 1)}`;
 }

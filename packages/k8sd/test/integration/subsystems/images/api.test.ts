@@ -144,8 +144,9 @@ test("every node fetches what one has imported, also one that joins later, and d
   expect(await other.reconcile(signal())).toBe(5_000);
   expect(await statesOf(n1)).toEqual([["web.tar", "n1 importing", "n2 imported"]]);
   await n1.images.remove(archives[0]?.id ?? "", signal());
+  await writeFile(join(n2.paths.sharedImages, "mine.tar"), "");
   for (const follower of [own, other]) await follower.reconcile(signal());
-  expect([await readdir(n1.paths.sharedImages), await readdir(n2.paths.sharedImages)]).toEqual([[], []]);
+  expect([await readdir(n1.paths.sharedImages), await readdir(n2.paths.sharedImages)]).toEqual([[], ["mine.tar"]]);
 });
 
 test("the latest import of a tag is the last for every node, and an archive without a tag of its own goes", async () => {
@@ -178,7 +179,8 @@ test("the undo of an import puts a known archive back in its place", async () =>
   const ids = async () => (await records.list(signal())).map(({ id }) => id).join("");
   await records.add(archives("b", "a"), { operation: "first", now: 5_000 }, signal());
   // This control plane's clock is behind.
-  for (let run = 0; run < 2; run++) await records.add(archives("b", "c", "c"), { operation: "second", now: 1_000 }, signal());
+  for (let run = 0; run < 2; run++)
+    await records.add(archives("b", "c", "c"), { operation: "second", now: 1_000 }, signal());
   expect(await ids()).toBe("abc");
   await records.undo("second", signal());
   expect(await ids()).toBe("ba");

@@ -2,6 +2,7 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import type { Run } from "../../../../src/core/host/run.ts";
+import { createNotices } from "../../../../src/core/node/notices.ts";
 import { importImages } from "../../../../src/subsystems/images/import-images.ts";
 import { importLocalArchives } from "../../../../src/subsystems/images/import-local-archives.ts";
 import { temporaryNode } from "../../core/components/support.ts";
@@ -143,7 +144,8 @@ test("a damaged archive is named, does not hold up the others, and is tried agai
     if (argv.includes("import") && archive === "a.tar") throw new Error("unexpected EOF");
     return ctr.run(argv, options);
   };
-  const keeper = importLocalArchives(() => ({ spec }), { host: { run }, log } as never);
+  const notices = createNotices();
+  const keeper = importLocalArchives(() => ({ spec }), { host: { run }, log, notices } as never);
   const look = async (): Promise<readonly string[]> => {
     tried.length = 0;
     await keeper.reconcile(signal).catch((error: Error) => tried.push(error.message));
@@ -164,4 +166,8 @@ test("a damaged archive is named, does not hold up the others, and is tried agai
   } finally {
     clock.mockRestore();
   }
+  expect(notices.all()[0]?.message).toContain(`cannot import ${images}/a.tar: unexpected EOF`);
+  await rm(join(images, "a.tar"));
+  await look();
+  expect(notices.all()).toEqual([]);
 });

@@ -104,6 +104,7 @@ cluster-config:
     expect(warnings("bootstrap", text)).toEqual([
       `1:1: Pod-Cidr: read as "pod-cidr". Write "pod-cidr".`,
       `4:59: cluster-config.annotations: annotations contains "k8sd/v1alpha1/lifecycle/skip-stop-services-on-remove", which has no effect. Did you mean "k8sd/v1alpha/lifecycle/skip-stop-services-on-remove"?`,
+      `5:41: cluster-config.annotations: annotations contains "k8sd/v1alpha1/quite/something-else", which has no effect. This release does not know it. Remove it.`,
     ]);
     expect(documents.bootstrap.check(text).value).toMatchObject({ "pod-cidr": "10.20.0.0/16" });
   });

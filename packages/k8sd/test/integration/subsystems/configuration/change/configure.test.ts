@@ -42,7 +42,9 @@ describe("PUT cluster/config", () => {
       "cloud-provider": "external",
       annotations: { "k8sd/v1alpha1/cilium/devices": "eth+ lxdbr+", flag: "" },
     };
-    expect(await put({ config })).toEqual({ status: 200, error: "", metadata: {} });
+    const warnings = [/cilium\/devices", which has no effect/, /^load-balancer.cidrs has no effect while/];
+    const metadata = { warnings: warnings.map((text) => expect.stringMatching(text)) };
+    expect(await put({ config })).toEqual({ status: 200, error: "", metadata });
     const { status } = await get();
     expect(status).toMatchObject(config);
     expect(status.dns).toEqual({ ...before.status.dns, ...config.dns });
