@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ownArchitecture } from "@k8sd/k8sd/subsystems/images/architectures.ts";
@@ -72,6 +73,21 @@ describe.skipIf(reason !== undefined)("an image that is rebuilt under one tag", 
       await expect.poll(files, soon).toMatch(/^\w+\.tar\s*$/);
     }
     await founder.run("k8s", "images", "remove", "stdin");
+  });
+
+  test("may be an export that lists platforms which it does not contain", async () => {
+    await build("partial");
+    await founder.run("sh", "-c", "mkdir /root/layout && tar -C /root/layout -xf /root/shop.tar");
+    const index = JSON.parse((await founder.run("cat", "/root/layout/index.json")).stdout);
+    const [{ annotations, ...own }] = index.manifests;
+    const absent = { ...own, digest: `sha256:${"ab".repeat(32)}`, platform: { os: "linux", architecture: "s390x" } };
+    const list = JSON.stringify({ ...index, manifests: [absent, own] });
+    const hash = createHash("sha256").update(list).digest("hex");
+    const manifests = [{ mediaType: index.mediaType, digest: `sha256:${hash}`, size: list.length, annotations }];
+    await founder.writeFile(`/root/layout/blobs/sha256/${hash}`, list);
+    await founder.writeFile("/root/layout/index.json", JSON.stringify({ ...index, manifests }));
+    await founder.run("sh", "-c", "tar -C /root/layout -cz . | k8s images import -");
+    expect(await tagOn(worker)).toContain(hash);
   });
 
   test("is refused for another architecture, and so is an empty pipe", async () => {

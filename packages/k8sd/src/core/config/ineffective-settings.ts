@@ -25,7 +25,7 @@ export function annotationWarnings({ annotations = {} }: Pick<ClusterConfig, "an
       problem(
         "annotations",
         `the annotation ${key} repeats ${name}, and only the last value has an effect`,
-        "Write it once, with commas between the values of a list.",
+        `Separate the values with commas, or give each a line in the file args/${component} on the nodes.`,
         key,
       ),
     );

@@ -52,6 +52,12 @@ export function parseArgs(text: string): ReadonlyMap<string, string | undefined>
   return args;
 }
 
+/** The flags that have several lines. */
+export function repeatedArgs(text: string): readonly string[] {
+  const keys = splitLines(text).flatMap((line) => parseArgLine(line)?.key ?? []);
+  return keys.filter((key, index) => keys.indexOf(key) < index);
+}
+
 /** `changed` is true when the program's arguments differ; another order of the lines alone does not count. */
 export function updateArgs(text: string, update: SettingsUpdate): { text: string; changed: boolean } {
   const missing = new Map(Object.entries(update.set));

@@ -6,7 +6,7 @@ import { exists, namesIn, readEditedText, readTextIfThere, readTextOrEmpty } fro
 import { removeFile, type TextFileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
 import type { Paths } from "../paths.ts";
-import { parseArgs, updateArgs, validateArgs } from "./args-file.ts";
+import { parseArgs, repeatedArgs, updateArgs, validateArgs } from "./args-file.ts";
 import { parseEnv, updateEnv, validateEnv } from "./env-file.ts";
 import { type Edit, eitherOf, keepEdits, replaceEdits, type Settings, type Written } from "./manual-edits.ts";
 
@@ -142,7 +142,10 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
     const present = parseArgs(argsText ?? "");
     const presentEnv = parseEnv(envText ?? "");
     // A settled flag keeps its value and does not count as the user's change.
-    const settled = how === "keep" ? (spec.settledArgs ?? []).filter((name) => present.has(name)) : [];
+    // So does one with the user's lines above k8sd's, because some flags take a list in that way.
+    const extended = repeatedArgs(argsText ?? "").filter((name) => present.get(name) === spec.args[name]);
+    const settled =
+      how === "keep" ? [...(spec.settledArgs ?? []), ...extended].filter((name) => present.has(name)) : [];
     const wanted = without(spec.args, settled);
     const known = without(applied.args, settled);
     // A deleted file is written completely, so that users can restore k8sd's settings by deleting it. So is an empty one, which a

@@ -82,8 +82,11 @@ function givenIn({ component, action, arguments: text }: ArgumentEdit): readonly
 function withEdit(config: ClusterConfig, edit: ArgumentEdit): ClusterConfig {
   const [old, given] = [argumentsOf(config, edit.component), givenIn(edit)];
   // A replaced argument keeps its place, so that repeating a command changes nothing.
-  const replaced = old.map((known) => given.findLast(({ name }) => name === known.name) ?? known);
-  const next = edit.action === "add" ? [...replaced, ...without(given, old)] : without(old, given);
+  const replaced = old.flatMap((known) => {
+    const values = given.filter(({ name }) => name === known.name);
+    return values.length === 0 ? [known] : values;
+  });
+  const next = edit.action === "add" ? [...new Set([...replaced, ...given])] : without(old, given);
   const annotations = { [argumentsPrefix + edit.component]: textOf(next) || "-" };
   return mergeClusterConfig(config, { ...emptyClusterConfig(), annotations });
 }

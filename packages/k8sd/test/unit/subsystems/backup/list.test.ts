@@ -64,6 +64,10 @@ describe("snapshots in a directory", () => {
     expect(deleted(all, { store, origin: "rotating" })).toEqual(["rotating-1"]);
   });
 
+  test("of a node that has left or has another name now count too", () => {
+    expect(deleted([stored("a", 1, { node: "earlier" }), stored("b", 2)], {})).toEqual(["a"]);
+  });
+
   test("that were renamed or downloaded are kept", () => {
     const renamed = { ...stored("renamed", 1), name: "before-the-move.k8s-snapshot" };
     expect(deleted([renamed, stored("downloaded", 2, { store: true }), stored("a", 3)], {})).toEqual([]);

@@ -54,6 +54,14 @@ describe("the user's changes", () => {
     expect(await files.apply(next, "keep")).toBe("unchanged");
   });
 
+  test("include a further line of a flag above k8sd's own", async () => {
+    await files.apply(service(), "keep");
+    await writeFile(at("args/kubelet"), '--a="mine"\n--a="1"\n--b="2"\n');
+    expect(await files.apply(service(), "keep")).toBe("unchanged");
+    await files.apply(service({ args: { "--a": "1", "--b": "3" } }), "keep");
+    expect(await argsText()).toBe('--a="mine"\n--a="1"\n--b="3"\n');
+  });
+
   test("include a file that existed before k8sd used its name", async () => {
     await files.apply(service(), "keep");
     await writeFile(at("hosts"), "by hand");

@@ -183,6 +183,14 @@ describe("arguments in annotations", () => {
     expect(metadata?.warnings).toEqual([expect.stringContaining("k8s set args.kube-apiserver+=--profiling=-")]);
   });
 
+  test("warns that only the last value of a repeated argument counts", async () => {
+    await edit("add", "--service-account-issuer=a");
+    const { metadata } = await edit("add", "--service-account-issuer=b --service-account-issuer=c");
+    expect(metadata?.warnings).toEqual([expect.stringContaining("repeats --service-account-issuer")]);
+    await edit("add", "--service-account-issuer=d");
+    expect(await stored()).toBe(`${encryption} --service-account-issuer=d`);
+  });
+
   test("keeps the arguments of concurrent edits", async () => {
     const all = ["--a=1", "--b=2", "--c=3"];
     await Promise.all(all.map((text) => edit("add", text)));
