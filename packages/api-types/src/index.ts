@@ -33,4 +33,5 @@ export * from "./recovery.ts";
 export type { EndpointName, Method } from "./routes.ts";
 export * from "./snap.ts";
 export * from "./snapshots.ts";
+export * from "./stop-start.ts";
 export * from "./upgrade.ts";

@@ -65,6 +65,8 @@ export const routes = {
   checkPorts: { method: "POST", path: "/1.0/k8sd/members/ports" },
   ownMembership: { method: "GET", path: "/1.0/k8sd/members/self" },
   leave: { method: "POST", path: "/1.0/k8sd/cluster/leave" },
+  stopNode: { method: "POST", path: "/1.0/k8sd/node/stop" },
+  startNode: { method: "POST", path: "/1.0/k8sd/node/start" },
   advanceMember: { method: "POST", path: "/1.0/k8sd/members/advance" },
 
   setAddress: { method: "POST", path: "/1.0/k8sd/node/address" },

@@ -35,7 +35,9 @@ import { revokeTokenCommand } from "./commands/revoke-token.ts";
 import { setCommand } from "./commands/set.ts";
 import { setAddressCommand } from "./commands/set-address.ts";
 import { snapshotCommand } from "./commands/snapshot.ts";
+import { startCommand } from "./commands/start.ts";
 import { statusCommand } from "./commands/status.ts";
+import { stopCommand } from "./commands/stop.ts";
 import { tokensCommand } from "./commands/tokens.ts";
 import { upgradeCommand } from "./commands/upgrade.ts";
 import { versionCommand } from "./commands/version.ts";
@@ -101,6 +103,8 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "disable", create: disableCommand },
       { name: "set", create: setCommand },
       { name: "get", create: getCommand },
+      { name: "stop", create: stopCommand },
+      { name: "start", create: startCommand },
       { name: "connect-external-ceph", create: connectExternalCephCommand },
       { name: "refresh-certs", create: refreshCertsCommand },
       { name: "certs-status", create: certsStatusCommand },

@@ -47,6 +47,8 @@ Management:
   disable [options] <feature...>        Disable core cluster features
   set [options] <key=value...>          Set cluster configuration
   get [options] [feature.key]           Get cluster configuration
+  stop [options]                        Stop the Pods and services of this node
+  start [options]                       Start this node after 'k8s stop'
   connect-external-ceph [options]       Create StorageClasses for an existing
                                         Ceph cluster
   refresh-certs [options]               Issue the certificates of this node anew

@@ -26,7 +26,7 @@ export interface Core extends NodeContext {
   readonly nodeForm: StoredForm<LocalNode>;
   /** This node; throws before a bootstrap or join. */
   readonly self: () => LocalNode;
-  /** The membership that controllers maintain. Undefined before a bootstrap or join, and on a cloned machine. */
+  /** The membership that controllers maintain. Undefined before a bootstrap or join, on a cloned machine and on a stopped node. */
   readonly active: () => Self | undefined;
   /** True while an operation is unfinished. */
   readonly isBusy: () => boolean;

@@ -7,8 +7,7 @@ import type { Core } from "../core/core.ts";
 import type { Paths } from "../core/host/paths.ts";
 import type { TlsListener } from "../core/http/listeners.ts";
 import { listenTls } from "../core/http/listeners.ts";
-import { createKubeClient } from "../core/kube/kube-client.ts";
-import { readKubeconfig } from "../core/kube/kubeconfig.ts";
+import { connectAs } from "../core/kube/connect-as.ts";
 import { afterApiServer } from "../core/node/after-api-server.ts";
 import type { Connections } from "../core/node/connections.ts";
 import { createConnections } from "../core/node/connections.ts";
@@ -107,12 +106,7 @@ function describeMember(node: LocalNode, { datastore, kube }: Connections, paths
     hasApiServer,
     datastore,
     kube,
-    kubeAs: (component) => async () => {
-      const path = paths.kubeconfig[component];
-      const content = await readKubeconfig(path);
-      if (content !== undefined) return createKubeClient(content);
-      throw new AppError("unavailable", `cannot connect to Kubernetes: ${path} or its certificate is missing`);
-    },
+    kubeAs: (component) => () => connectAs(paths, component),
     afterApiServer: hasApiServer
       ? afterApiServer(async (signal) => (await kube()).raw("/readyz", { signal }))
       : (controller) => controller,

@@ -18,6 +18,7 @@ import type { NodeKey } from "../core/node/key.ts";
 import { createNotices } from "../core/node/notices.ts";
 import type { LocalNode, Self } from "../core/node/record.ts";
 import { nodeFacts } from "../core/node/spec.ts";
+import { admitOperation, refuseWhileStopped } from "../core/node/stopped.ts";
 import { storedNode } from "../core/node/stored-node.ts";
 import { createAudit } from "../core/node-db/audit.ts";
 import { createIdentityStore } from "../core/node-db/identity.ts";
@@ -62,7 +63,10 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
     throw new AppError("not-initialised", "the node is not part of a cluster", { remedy: "Run 'k8s bootstrap'." });
   };
   const self = (): LocalNode => member().node;
-  const connections = (): Connections => deps.runtime().connections();
+  const connections = (): Connections => {
+    refuseWhileStopped(identity.read()?.node, "reach the cluster");
+    return deps.runtime().connections();
+  };
   const cluster = connectToCluster(local, nodeKey, self);
 
   return {
@@ -74,7 +78,10 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
     original,
     member,
     self,
-    active: () => (original() === undefined ? identity.read() : undefined),
+    active: () => {
+      const found = identity.read();
+      return original() === undefined && found?.node.stopped !== true ? found : undefined;
+    },
     isBusy: () => journal.unfinished().length > 0,
     databaseStatus: () => {
       if (!deps.isStarted()) return "Database is still starting";
@@ -119,19 +126,21 @@ async function openLocalState(options: DaemonOptions, { log, stack, onShutdown }
   stack.defer(() => void db.close());
   const nodeForm = storedNode(nodeFacts({ host, machine }));
   const journal = createJournal(db, now);
+  const identity = createIdentityStore<LocalNode>(db, nodeForm);
   return {
     host,
     paths,
     machine,
     db,
     nodeForm,
-    identity: createIdentityStore<LocalNode>(db, nodeForm),
+    identity,
     journal,
     runner: createRunner({
       journal,
       log: log.child({ module: "operations" }),
       now,
       socket: paths.controlSocket,
+      admit: (kind) => admitOperation(identity.read()?.node, kind),
       ...(options.faultDirectory === undefined ? {} : { boundary: createFaultPoints(options.faultDirectory) }),
     }),
     audit: createAudit(db, now),

@@ -19,6 +19,7 @@ import { createNetwork } from "../subsystems/network/network.ts";
 import { createRecovery } from "../subsystems/recovery/recovery.ts";
 import { createRepair } from "../subsystems/repair/repair.ts";
 import { createStatus } from "../subsystems/status/status.ts";
+import { createStopStart } from "../subsystems/stop-start/stop-start.ts";
 import { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
 import type { DaemonOptions } from "./options.ts";
 
@@ -51,6 +52,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   add("features", createFeatures);
   add("ceph", createCeph);
   add("repair", createRepair);
+  add("stop-start", createStopStart);
   const auth = add("auth", createAuth).api;
   const configuration = add("configuration", createConfiguration).api;
   const certificates = add("certificates", createCertificates, options.certificateLifetimeMs).api;

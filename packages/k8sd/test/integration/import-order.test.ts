@@ -8,7 +8,7 @@ const core = "host pki kube node-db operations mesh datastore components config 
   " ",
 );
 const subsystems = [
-  ..."network images features ceph cleanup repair auth configuration certificates datastore".split(" "),
+  ..."network images features ceph cleanup repair stop-start auth configuration certificates datastore".split(" "),
   ..."membership recovery address backup status upgrade agent-api".split(" "),
 ];
 

@@ -8,17 +8,22 @@ import { processIds, readProcessFile, readProcessStat } from "./processes.ts";
 import { mountPoints, resolved } from "./remove-tree.ts";
 
 /**
- * Kills every container of this node's containerd and unmounts its file systems. Call it after containerd has stopped: the
- * shims outlive it. A shim is ours when it was started for our socket; containers of other runtimes are left alone.
+ * Kills every container of the containerd with this socket. Call it after containerd has stopped: the shims outlive it. Containers
+ * of other runtimes are left alone.
  */
-export async function removeContainers(host: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<void> {
-  const { containerd, kubeletRoot } = host.paths;
-  for (const pid of await shimsOf(containerd.socket)) killTree(pid, await childrenByParent());
-  await poll(async () => ((await shimsOf(containerd.socket)).length === 0 ? true : undefined), {
+export async function killContainers(socket: string, signal: AbortSignal): Promise<void> {
+  for (const pid of await shimsOf(socket)) killTree(pid, await childrenByParent());
+  await poll(async () => ((await shimsOf(socket)).length === 0 ? true : undefined), {
     what: "see the containers end",
     deadlineMs: 10_000,
     signal,
   });
+}
+
+/** Kills this node's containers and unmounts their file systems. */
+export async function removeContainers(host: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<void> {
+  const { containerd, kubeletRoot } = host.paths;
+  await killContainers(containerd.socket, signal);
   await unmountBelow([kubeletRoot, containerd.rootDir, containerd.stateDir], host, signal);
 }
 

@@ -6,6 +6,11 @@ export interface Readiness {
   readonly message: string;
 }
 
+/** Marks the Node of a member from `k8s stop` until it runs again. */
+export const stoppedAnnotation = "k8sd.io/stopped";
+
+export const isStopped = ({ metadata }: Node): boolean => metadata?.annotations?.[stoppedAnnotation] !== undefined;
+
 /** What kubelet, or the cluster in its place, says about the Node. */
 export function nodeReadiness(name: string, { status }: Node): Readiness {
   const ready = status?.conditions?.find((condition) => condition.type === "Ready");

@@ -40,6 +40,8 @@ export interface NodeRecord {
   readonly home?: Home | undefined;
   /** IDs of recoveries that this node does not follow, because its own side kept working. */
   readonly declined?: readonly string[];
+  /** Set from `k8s stop` until `k8s start`. */
+  readonly stopped?: true | undefined;
   /** How a joined node reaches the cluster without its datastore. */
   readonly via?: {
     /** SHA-256 of the cluster's certificate (DER), lower-case hex. */

@@ -21,6 +21,8 @@ export type OperationKind =
   | "join"
   | "remove"
   | "leave"
+  | "stop"
+  | "start"
   | "recover"
   | "rejoin"
   | "set-address"

@@ -79,6 +79,8 @@ export interface RunnerDeps {
   readonly log: Logger;
   readonly now: () => number;
   readonly boundary?: BoundaryHook;
+  /** Throws when no operation of this kind may start now. */
+  readonly admit?: (kind: OperationKind) => void;
   /** The control socket, for the command that cancels an operation. */
   readonly socket?: string;
 }
@@ -255,6 +257,7 @@ export function createRunner(deps: RunnerDeps): Runner {
           retryable: true,
         });
       }
+      deps.admit?.(kind);
       const id = randomUUID();
       const { requestId } = plan;
       try {

@@ -4,7 +4,7 @@ import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { removeFile } from "@k8sd/lib/write-file.ts";
 import { bridgeName, cniConfigName } from "../../core/components/cni-config.ts";
 import { podShutdownFile } from "../../core/components/pod-shutdown.ts";
-import { removePods } from "../../core/components/remove-pods.ts";
+import { removePods } from "../../core/components/runtime-pods.ts";
 import { podNamespaces, removeContainers, removeNamespace } from "../../core/host/containers.ts";
 import type { Host } from "../../core/host/host.ts";
 import { firewallPrograms } from "../network/firewall/firewall-programs.ts";

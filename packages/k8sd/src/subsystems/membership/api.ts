@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { isKind } from "@k8sd/lib/app-error.ts";
 import type { Core } from "../../core/core.ts";
-import { nodeReadiness } from "../../core/kube/node-readiness.ts";
+import { isStopped, nodeReadiness } from "../../core/kube/node-readiness.ts";
 import { type Node, nodes } from "../../core/kube/resources.ts";
 import { quorumAdvice } from "../../core/peers/quorum-advice.ts";
 import type { Migration } from "../datastore/migrate/migrate.ts";
@@ -72,9 +72,9 @@ export function createMembershipApi(core: Core, migration: Migration) {
     deadNodes: createDeadNodes({
       watch: createDeadWatch({ liveness: core.liveness, elapsed: () => performance.now() }),
       link: core.copies.clientFor,
-      isReady: async (name, signal) => {
+      isSpared: async (name, signal) => {
         const node = await findNode(name, signal);
-        return node !== undefined && nodeReadiness(name, node).ok;
+        return node !== undefined && (nodeReadiness(name, node).ok || isStopped(node));
       },
       connections,
       remove: removal.remove,

@@ -1,7 +1,7 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
 import { readBootId } from "../../core/host/processes.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
-import { ownReadiness } from "../../core/kube/node-readiness.ts";
+import { ownReadiness, stoppedAnnotation } from "../../core/kube/node-readiness.ts";
 import { type Node, nodes } from "../../core/kube/resources.ts";
 import { warnAbout } from "../../core/kube/warn.ts";
 import type { Notices } from "../../core/node/notices.ts";
@@ -62,6 +62,7 @@ export function publishNodeState(deps: NodeStateDeps): Controller {
       const unmet = notices.all().filter((notice) => notice.harmless !== true && notice.name !== "NodeReady");
       const { annotations = {} } = node.metadata;
       const wanted = {
+        [stoppedAnnotation]: "",
         [probeAnnotation]: probe().join(","),
         // The test runs programs, which would take time from a node that is still starting.
         [encryptionAnnotation]: ok ? await deps.encryption(signal) : (annotations[encryptionAnnotation] ?? ""),

@@ -1,5 +1,5 @@
 import type { KubeClient } from "../../core/kube/kube-client.ts";
-import { nodeReadiness } from "../../core/kube/node-readiness.ts";
+import { isStopped, nodeReadiness } from "../../core/kube/node-readiness.ts";
 import { apiServices, events, type Node, nodes, type Pod, pods } from "../../core/kube/resources.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
@@ -64,6 +64,7 @@ function note(reason: string, problems: readonly string[]): Notice | undefined {
 }
 
 function problemOf(name: string, node: Node): string | undefined {
+  if (isStopped(node)) return `node ${name} is stopped. To start it, run 'k8s start' there`;
   const { ok, message } = nodeReadiness(name, node);
   if (!ok) return message;
   const unmet = node.metadata?.annotations?.[conditionsAnnotation];

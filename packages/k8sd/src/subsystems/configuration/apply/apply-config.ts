@@ -89,6 +89,8 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     for (const [index, service] of names.entries()) {
       const state = statuses[index]?.state;
       if (state === "running" || state === "starting") continue;
+      // An operation that began meanwhile may have stopped it.
+      if (deps.active() === undefined || deps.journal.unfinished().length > 0) return;
       log.warn({ service, state }, "Starting a service that does not run");
       await services.start(service, signal);
     }
@@ -169,6 +171,8 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     name: "apply-config",
     reconcile: async (signal) => {
       const self = deps.active();
+      // The services of a node that was stopped start at the first look afterwards.
+      if (self === undefined) looked = undefined;
       // Other operations change services themselves.
       if (self === undefined || deps.journal.unfinished().length > 0) return lookMs;
       const latest = deps.config.current();

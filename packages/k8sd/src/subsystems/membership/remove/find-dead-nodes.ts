@@ -18,13 +18,13 @@ export interface LongDead {
 }
 
 /**
- * Finds the member to remove now. A majority of the control planes, dead ones included, must have seen it dead for the
+ * Finds the members that may be removed, the longest dead first. A majority of the control planes, dead ones included, must have seen each dead for the
  * whole time. While another member joins or leaves, or when most members are dead, no member is removed: that is not
  * the failure of a single node. The removal itself checks etcd's quorum.
  */
-export function findLongDead({ members, views, afterMs }: LongDeadInput): LongDead | undefined {
+export function findLongDead({ members, views, afterMs }: LongDeadInput): readonly LongDead[] {
   if (members.some(({ role, state }) => state === "leaving" || (role === "control-plane" && isComing(state)))) {
-    return undefined;
+    return [];
   }
   const active = members.filter(({ state }) => state === "active");
   const controlPlanes = active.filter(({ role }) => role === "control-plane");
@@ -37,13 +37,8 @@ export function findLongDead({ members, views, afterMs }: LongDeadInput): LongDe
     const agreed = times.toSorted((a, b) => b - a)[needed - 1];
     return agreed === undefined ? [] : [{ id, name, deadMs: agreed }];
   });
-  if (seen.length * 2 > active.length) return undefined;
-  return seen
-    .filter(({ deadMs }) => deadMs >= afterMs)
-    .reduce<LongDead | undefined>(
-      (longest, each) => (longest === undefined || each.deadMs > longest.deadMs ? each : longest),
-      undefined,
-    );
+  if (seen.length * 2 > active.length) return [];
+  return seen.filter(({ deadMs }) => deadMs >= afterMs).toSorted((a, b) => b.deadMs - a.deadMs);
 }
 
 function isComing(state: KnownMember["state"]): boolean {

@@ -20,8 +20,8 @@ export interface DeadNodesDeps {
   readonly watch: DeadWatch;
   /** Connects to the control plane at this address. */
   readonly link: (address: string) => Promise<Pick<PeerClient, "ask">>;
-  /** Whether kubelet reports to Kubernetes: then only k8sd is missing on the node. */
-  readonly isReady: (name: string, signal: AbortSignal) => Promise<boolean>;
+  /** True when the node was stopped on purpose, or when its kubelet reports to Kubernetes, so that only k8sd is missing. */
+  readonly isSpared: (name: string, signal: AbortSignal) => Promise<boolean>;
   readonly connections: () => Connections;
   readonly remove: (
     order: RemoveOrder,
@@ -64,7 +64,11 @@ export function createDeadNodes(deps: DeadNodesDeps) {
         }
       }),
     );
-    return findLongDead({ members, views: new Map([[self, own], ...answers.flat()]), afterMs });
+    const views = new Map([[self, own], ...answers.flat()]);
+    for (const candidate of findLongDead({ members, views, afterMs })) {
+      if (!(await deps.isSpared(candidate.name, signal))) return candidate;
+    }
+    return undefined;
   }
 
   async function askDead({ k8sdAddress }: MemberRecord, signal: AbortSignal): Promise<DeadView> {
@@ -82,14 +86,13 @@ export function createDeadNodes(deps: DeadNodesDeps) {
   }
 
   async function removeOne(self: string, signal: AbortSignal): Promise<void> {
-    const seen = await look(self, signal);
-    if (seen === undefined || (await deps.isReady(seen.name, signal))) return;
+    if ((await look(self, signal)) === undefined) return;
     const lock = { name: "long-dead", signal, waitMs: 0 };
     try {
       await withClusterLock(await deps.connections().datastore(), lock, async (held) => {
         // Another control plane may have removed this member or another one since.
         const found = await look(self, held);
-        if (found !== undefined && !(await deps.isReady(found.name, held))) await remove(found);
+        if (found !== undefined) await remove(found);
       });
     } catch (error) {
       // Another control plane holds the lock and removes the member.

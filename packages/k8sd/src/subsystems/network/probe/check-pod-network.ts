@@ -2,7 +2,7 @@ import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
 import type { NodeSpec } from "../../../core/components/component.ts";
-import { podIds } from "../../../core/components/remove-pods.ts";
+import { podIds } from "../../../core/components/runtime-pods.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Notice, Notices } from "../../../core/node/notices.ts";
 import type { Journal } from "../../../core/node-db/journal.ts";

@@ -31,7 +31,13 @@ async function annotate(text: string | undefined): Promise<void> {
 }
 
 /** A control plane that has seen w1 dead for 30 hours. n2 has seen it dead for `theirHours`, and n3 does not answer. */
-function watching(options: { readonly theirHours: number; readonly ready?: boolean; readonly refuses?: boolean }) {
+function watching(options: {
+  readonly theirHours: number;
+  readonly dead?: readonly string[];
+  readonly spared?: string;
+  readonly refuses?: boolean;
+}) {
+  const { dead = ["w1"] } = options;
   const removed: string[] = [];
   const asked: string[] = [];
   const { datastore, audit } = cluster.controlPlane();
@@ -42,16 +48,16 @@ function watching(options: { readonly theirHours: number; readonly ready?: boole
     [Symbol.asyncDispose]: async () => {},
   };
   const deadNodes = createDeadNodes({
-    watch: { look: () => new Map([["w1", 30 * hour]]) },
+    watch: { look: () => new Map(dead.map((id) => [id, 30 * hour])) },
     link: async (address) => {
       asked.push(address);
       const ask = async () => {
         if (address.startsWith("n3")) throw new AppError("unavailable", "no answer");
-        return { members: [{ id: "w1", "dead-ms": options.theirHours * hour }] };
+        return { members: dead.map((id) => ({ id, "dead-ms": options.theirHours * hour })) };
       };
       return { ask } as unknown as Pick<PeerClient, "ask">;
     },
-    isReady: async () => options.ready ?? false,
+    isSpared: async (name) => name === options.spared,
     connections: () => connections,
     remove: ({ name, force }) => {
       removed.push(`${name}${force ? " by force" : ""}`);
@@ -86,13 +92,21 @@ test("no member is removed and no peer asked when automatic removal is off or no
   }
 });
 
-test("no member is removed while a peer has seen it recently or its kubelet is ready", async () => {
+test("no member is removed while a peer has seen it recently or it is spared", async () => {
   await annotate("24h");
-  for (const options of [{ theirHours: 23 }, { theirHours: 99, ready: true }]) {
+  for (const options of [{ theirHours: 23 }, { theirHours: 99, spared: "w1" }]) {
     const { deadNodes, removed } = watching(options);
     await deadNodes.controller("founder").reconcile(signal());
     expect(removed).toEqual([]);
   }
+});
+
+test("a spared member does not protect another dead one", async () => {
+  await annotate("24h");
+  await member("w2", "worker");
+  const { deadNodes, removed } = watching({ theirHours: 25, dead: ["w1", "w2"], spared: "w1" });
+  await deadNodes.controller("founder").reconcile(signal());
+  expect(removed).toEqual(["w2"]);
 });
 
 test("a failed removal is audited with its reason", async () => {

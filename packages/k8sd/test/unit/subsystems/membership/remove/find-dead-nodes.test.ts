@@ -34,7 +34,7 @@ const find = (members: readonly Member[], views: Readonly<Record<string, Readonl
       ]),
     ),
     afterMs: 24 * hour,
-  })?.name;
+  })[0]?.name;
 
 describe("findLongDead", () => {
   test("returns a member that a majority of the control planes has seen dead for the whole time", () => {
