@@ -24,7 +24,7 @@ export default defineConfig({
         ...shared,
         test: {
           name: "unit",
-          include: ["packages/*/test/unit/**/*.test.ts", "test/run/**/*.test.ts"],
+          include: ["packages/*/test/unit/**/*.test.ts", "test/{run,chaos}/**/*.test.ts"],
           testTimeout: 60_000,
           expect: expectOptions,
           maxWorkers: cores,
