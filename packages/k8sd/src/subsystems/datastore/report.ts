@@ -40,7 +40,7 @@ export async function datastoreReport(deps: ReportDeps, signal: AbortSignal): Pr
     const [status, members, sealKey] = await Promise.all([
       undefinedIfForbidden(store.status(call)),
       engine === "external"
-        ? membersOf((await undefinedIfForbidden(store.memberList(call))) ?? [])
+        ? undefinedIfForbidden(store.memberList(call)).then((list) => membersOf(list ?? []))
         : managedMembers(spec, store, signal),
       // Unknown without a quorum.
       deps.sealKey.state(soon).catch(() => undefined),

@@ -68,7 +68,7 @@ export function createImagesApi(deps: ImagesDeps) {
       const [archives, reports, members] = await Promise.all([
         records.list(signal),
         records.reports(signal),
-        createLedger(await datastore()).members(signal),
+        datastore().then((store) => createLedger(store).members(signal)),
       ]);
       const self = deps.member().id;
       const nodes = members.filter(({ state }) => state === "active");

@@ -272,10 +272,8 @@ export function createAuthorityRotation(deps: RotationDeps) {
 
   async function state(signal: AbortSignal): Promise<AuthorityRotation> {
     const store = await open();
-    const [current, own] = await Promise.all([
-      read(store, signal),
-      readClusterSecrets(deps.host.paths, await deps.seal()),
-    ]);
+    const seal = await deps.seal();
+    const [current, own] = await Promise.all([read(store, signal), readClusterSecrets(deps.host.paths, seal)]);
     const replaceable = replaceableAuthorities(own);
     const external = (["ca", "client-ca", "front-proxy-ca", "etcd-ca"] as const).filter(
       (name) => own[`${name}-crt`] && !replaceable.includes(name),
