@@ -21,7 +21,7 @@ import * as purge from "./purge.ts";
 import * as recovery from "./recovery.ts";
 import type { EndpointName } from "./routes.ts";
 import * as snapshots from "./snapshots.ts";
-import { stopNodeResponse, stopStartRequest } from "./stop-start.ts";
+import { stopStartRequest, stopStartResponse } from "./stop-start.ts";
 import * as upgrade from "./upgrade.ts";
 
 /** Endpoints beyond the contract. */
@@ -104,9 +104,9 @@ export const ownEndpoints = {
     response: cluster.leaveResponse,
   }),
   /** Stops this node's Pods and services until `startNode`, also across reboots. */
-  stopNode: endpoint({ access: "trusted", request: stopStartRequest, response: stopNodeResponse }),
-  /** Starts a stopped node. Responds before its services are ready. */
-  startNode: endpoint({ access: "trusted", request: stopStartRequest, response: empty }),
+  stopNode: endpoint({ access: "trusted", request: stopStartRequest, response: stopStartResponse }),
+  /** Starts a stopped node. Only a single control plane waits until its services are ready. */
+  startNode: endpoint({ access: "trusted", request: stopStartRequest, response: stopStartResponse }),
   /** Requires the key of a node with a reservation or membership. */
   advanceMember: endpoint({
     access: "anyone",

@@ -3,4 +3,4 @@ import { nanoseconds } from "./bounds.ts";
 
 export const stopStartRequest = z.strictObject({ timeout: nanoseconds.default(0) });
 
-export const stopNodeResponse = z.object({ warnings: z.array(z.string()) });
+export const stopStartResponse = z.object({ warnings: z.array(z.string()) });

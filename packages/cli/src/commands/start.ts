@@ -9,7 +9,8 @@ export function startCommand(deps: CliDeps): Command {
   timeoutFlag(command, "3m");
   return command.action(async (options: CommonOptions) => {
     const { follow } = await openSession(command, deps, options, { operation: true });
-    await follow("startNode", {}).catch(failing("Failed to start the node."));
+    const { warnings } = await follow("startNode", {}).catch(failing("Failed to start the node."));
+    for (const warning of warnings) deps.printError(`Warning: ${warning}\n`);
     deps.print("Started. To wait until the node is ready, run 'k8s status --wait-ready'.\n");
   });
 }

@@ -1,15 +1,18 @@
 import { errorText } from "@k8sd/lib/app-error.ts";
+import { withDeadline } from "@k8sd/lib/wait.ts";
+import { enabledComponents } from "../../core/components/all-components.ts";
 import { stopPods } from "../../core/components/runtime-pods.ts";
 import type { Core } from "../../core/core.ts";
 import { killContainers } from "../../core/host/containers.ts";
 import { connectAs } from "../../core/kube/connect-as.ts";
+import { awaitService } from "../../core/node/await-service.ts";
 import { serviceStages } from "../../core/node/record.ts";
 import type { Executors, StepContext } from "../../core/operations/plan.ts";
 import { markNodeStopped } from "./mark-node-stopped.ts";
 import type { StartStep, StopStep } from "./plan.ts";
 import { showStopped } from "./show-stopped.ts";
 
-type Deps = Pick<Core, "host" | "identity" | "member" | "self" | "notices" | "runtime" | "now">;
+type Deps = Pick<Core, "host" | "identity" | "member" | "members" | "self" | "notices" | "runtime" | "now">;
 
 function setStopped({ identity, member, now }: Deps, stopped: true | undefined, context: StepContext): void {
   const self = member();
@@ -68,11 +71,35 @@ export function createStopExecutors(deps: Deps): Executors<StopStep, object, und
 }
 
 export function createStartExecutors(deps: Deps): Executors<StartStep, object, undefined> {
+  const { services } = deps.host;
+
+  async function startServices({ patienceMs, signal }: StepContext): Promise<void> {
+    const node = deps.self();
+    // Other nodes need a control plane or a quorum, which may still be stopped.
+    const waits = !deps.members().some(({ id, role }) => role === "control-plane" && id !== node.nodeId);
+    const deadline = withDeadline(signal, patienceMs);
+    for (const stage of serviceStages(node)) {
+      for (const name of stage) await services.start(name, deadline);
+      const awaited = waits ? enabledComponents(node.spec).filter(({ name }) => stage.includes(name)) : [];
+      await Promise.all(awaited.map((component) => awaitService(component, node.spec, services, deadline)));
+    }
+  }
+
   return {
     "mark-started": {
       run: async (_step, context) => {
         setStopped(deps, undefined, context);
         showStopped(deps);
+      },
+    },
+
+    "start-services": {
+      run: async (_step, context) => {
+        // A failed step would be retried for ever, and block the operations that repair the node.
+        await startServices(context).catch((error: unknown) => {
+          context.signal.throwIfAborted();
+          context.add({ warnings: [`k8sd keeps trying to start the services: ${errorText(error)}`] });
+        });
         deps.runtime.resume();
       },
     },

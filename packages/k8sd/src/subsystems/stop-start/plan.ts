@@ -7,7 +7,7 @@ export type StopStep =
   | Bare<"inform-cluster">
   | Bare<"stop-pods">
   | Bare<"stop-services">;
-export type StartStep = Bare<"mark-started">;
+export type StartStep = Bare<"mark-started"> | Bare<"start-services">;
 
 export const stopOperation = operationType<StopStep, object>("stop");
 export const startOperation = operationType<StartStep, object>("start");
@@ -30,8 +30,10 @@ export function planStop(
   return { operation: stopOperation, requestId, input: {}, steps, commit: 0, result: { warnings: [] } };
 }
 
-/** The `apply-config` controller then starts the services. Nothing waits for them, because a quorum may need other stopped nodes. */
 export function planStart(requestId: string): Plan<StartStep, object, undefined> {
-  const steps: readonly StartStep[] = [{ kind: "mark-started", title: "Start the node", args: null }];
-  return { operation: startOperation, requestId, input: {}, steps, commit: 0, result: {} };
+  const steps: readonly StartStep[] = [
+    { kind: "mark-started", title: "Mark the node as started", args: null },
+    { kind: "start-services", title: "Start the services", args: null },
+  ];
+  return { operation: startOperation, requestId, input: {}, steps, commit: 0, result: { warnings: [] } };
 }

@@ -171,8 +171,6 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     name: "apply-config",
     reconcile: async (signal) => {
       const self = deps.active();
-      // The services of a node that was stopped start at the first look afterwards.
-      if (self === undefined) looked = undefined;
       // Other operations change services themselves.
       if (self === undefined || deps.journal.unfinished().length > 0) return lookMs;
       const latest = deps.config.current();
