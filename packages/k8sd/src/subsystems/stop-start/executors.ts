@@ -8,7 +8,7 @@ import { connectAs } from "../../core/kube/connect-as.ts";
 import { awaitService } from "../../core/node/await-service.ts";
 import { serviceStages } from "../../core/node/record.ts";
 import type { Executors, StepContext } from "../../core/operations/plan.ts";
-import { markNodeStopped } from "./mark-node-stopped.ts";
+import { informCluster } from "./inform-cluster.ts";
 import type { StartStep, StopStep } from "./plan.ts";
 import { showStopped } from "./show-stopped.ts";
 
@@ -41,7 +41,7 @@ export function createStopExecutors(deps: Deps): Executors<StopStep, object, und
         const { name, paths } = self().spec;
         try {
           using kube = await connectAs(paths, "kubelet");
-          await markNodeStopped(name, kube, deps.now(), signal);
+          await informCluster(name, kube, deps.now(), signal);
         } catch (error) {
           signal.throwIfAborted();
           add({
