@@ -56,7 +56,10 @@ export function createTransport(config: KubeconfigContent): Transport {
         },
       };
       const outgoing = request(new URL(call.path, base), options);
-      outgoing.once("error", (error) => {
+      let hasResponse = false;
+      outgoing.on("error", (error) => {
+        // The reader of the response gets the error.
+        if (hasResponse) return;
         // The server closed an idle connection just when it was reused. Only reads are safe to repeat.
         if (mayRepeat && outgoing.reusedSocket && !signal.aborted) resolve(send(call, signal, false));
         else reject(error);
@@ -64,7 +67,10 @@ export function createTransport(config: KubeconfigContent): Transport {
       if (call.isStream) {
         outgoing.setTimeout(call.deadlineMs, () => outgoing.destroy(new Error("the Kubernetes API is silent")));
       }
-      outgoing.once("response", resolve);
+      outgoing.once("response", (response) => {
+        hasResponse = true;
+        resolve(response);
+      });
       outgoing.end(body);
     });
   }

@@ -1,7 +1,8 @@
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { createKubeClient, type KubeClient } from "../../../../src/core/kube/kube-client.ts";
 import { parseKubeconfig, renderKubeconfig } from "../../../../src/core/kube/kubeconfig.ts";
 import { configMaps, nodes } from "../../../../src/core/kube/resources.ts";
+import { createTransport } from "../../../../src/core/kube/transport.ts";
 import { startApiServer, type TestApiServer } from "./api-server.ts";
 
 let api: TestApiServer;
@@ -94,6 +95,19 @@ describe("KubeClient", () => {
     await api[Symbol.asyncDispose]();
     await expect(client.list(nodes, { signal })).rejects.toMatchObject({ kind: "unavailable", retryable: true });
     api = await startApiServer();
+  });
+
+  test("does not repeat a stream that breaks on a reused connection, because nobody would handle its error", async () => {
+    const transport = createTransport(parseKubeconfig(api.kubeconfig));
+    onTestFinished(transport.close);
+    const call = { what: "watch", method: "GET", path: "/readyz", signal, deadlineMs: 10_000 } as const;
+    await transport.text(call);
+    api.interpose((answer) => void answer.write("first\n"));
+    const lines = transport.lines({ ...call, deadlineMs: 1_000 });
+    await expect(Array.fromAsync(lines)).rejects.toMatchObject({ kind: "unavailable" });
+    api.interpose(undefined);
+    await transport.text(call);
+    expect(api.users).toHaveLength(3);
   });
 
   test("retries a read, but not a write, when the server closes an idle connection", async () => {
