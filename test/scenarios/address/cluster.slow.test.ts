@@ -69,7 +69,8 @@ describe.skipIf(reason !== undefined)("address changes in a cluster of three con
     at[n2.name] = address;
     await becomesReady(n2);
     await put(n1, "moved", "yes");
-    expect(await read(n2, "moved")).toBe("yes");
+    // Its etcd restarts, because it was connected from the old address.
+    await expect.poll(() => read(n2, "moved").catch(String), { timeout: 30_000 }).toBe("yes");
     await allAgree();
   });
 

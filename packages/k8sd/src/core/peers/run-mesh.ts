@@ -71,6 +71,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
   let refusedBefore = 0;
   let publishTimer: NodeJS.Timeout | undefined;
   let publishedAt = Number.NEGATIVE_INFINITY;
+  let lastAddress: string | undefined;
 
   function schedulePublish(): void {
     publishTimer ??= setTimeout(publishNow, Math.max(0, publishedAt + publishIntervalMs - performance.now()));
@@ -105,7 +106,9 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
         peers: deps.peers,
       },
     );
-    mesh.setMembers(members);
+    // The mesh waits for new workers to call, and they do not know where this node has moved.
+    const hasMoved = lastAddress !== undefined && lastAddress !== spec.k8sdAddress;
+    mesh.setMembers(hasMoved ? members.map(({ joinedAt: _at, ...member }) => member) : members);
     try {
       await mesh.start();
     } catch (error) {
@@ -115,6 +118,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
     const stop = new AbortController();
     const readers = Promise.all([follow(mesh, input, stop.signal), logChanges(mesh, stop.signal)]);
     running = { mesh, stop, readers, members };
+    lastAddress = spec.k8sdAddress;
     refusedBefore = 0;
     log.info({ peer: mesh.peerId, port: mesh.port, members: members.length }, "Started the mesh");
     schedulePublish();
