@@ -53,10 +53,14 @@ export const clusterStatus = z.object({
     .optional(),
   /** Beyond the contract: time at which the answering node received the list of nodes; absent when it read the ledger. */
   "heard-at": timestamp.optional(),
+  /** Beyond the contract: enough members of etcd respond for the cluster to survive the failure of one more. */
+  "high-availability": z.boolean().optional(),
   /** Beyond the contract: the reasons for the value of `ready`. */
   conditions: z.array(condition).optional(),
 });
 export type ClusterStatus = z.infer<typeof clusterStatus>;
+
+export const highAvailability = z.object({ "high-availability": z.boolean() });
 
 export const getClusterStatusResponse = z.object({ status: clusterStatus });
 export type GetClusterStatusResponse = z.infer<typeof getClusterStatusResponse>;

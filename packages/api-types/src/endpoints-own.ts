@@ -69,6 +69,7 @@ export const ownEndpoints = {
   nodeVersions: endpoint({ access: "trusted", response: nodeVersions }),
 
   featureStates: endpoint({ access: "member", response: featureStates }),
+  highAvailability: endpoint({ access: "member", response: cluster.highAvailability }),
   listMembers: endpoint({ access: "member", response: members.listMembersResponse }),
   /** The control planes may disagree. */
   deadMembers: endpoint({

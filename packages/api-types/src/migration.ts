@@ -53,6 +53,12 @@ export const datastoreReport = z.object({
   size: z.number().optional(),
   "size-in-use": z.number().optional(),
   alarms: z.array(z.string()),
+  /** Why the datastore does not accept writes, and the remedy. */
+  fault: z.string().optional(),
+  /** Names the members of etcd that do not work while the others have a quorum. */
+  degraded: z.string().optional(),
+  /** A quota or disk that is nearly full. */
+  warnings: z.array(z.string()).optional(),
   members: z.array(datastoreMember),
   "seal-key": sealKeyState.optional(),
   /** Current step of a running migration. */

@@ -58,6 +58,7 @@ export const routes = {
   nodeVersions: { method: "GET", path: "/1.0/k8sd/versions" },
 
   featureStates: { method: "GET", path: "/1.0/k8sd/features" },
+  highAvailability: { method: "GET", path: "/1.0/k8sd/high-availability" },
   listMembers: { method: "GET", path: "/1.0/k8sd/members" },
   deadMembers: { method: "GET", path: "/1.0/k8sd/members/dead" },
   reserveMember: { method: "POST", path: "/1.0/k8sd/members/reserve" },

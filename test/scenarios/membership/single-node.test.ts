@@ -73,12 +73,14 @@ describe.skipIf(reason !== undefined)("a node bootstrapped with one command", ()
         ]);
         const { stdout: json } = await k8s(host, ["status", "--output-format", "json"]);
         const status = JSON.parse(json) as { conditions: { name: string; ok: boolean }[] };
-        const lasting = status.conditions.filter(({ name }) => name !== "DiskFastEnough");
+        const lasting = status.conditions.filter(({ name }) => !name.startsWith("Disk"));
         expect(lasting.map(({ name, ok }) => [name, ok])).toEqual([
           ["ServicesRunning", true],
           ["DatastoreAnswers", true],
+          ["DatastoreWritable", true],
           ["APIServerReady", true],
           ["NodeReady", true],
+          ["LeasesRenewed", true],
         ]);
       },
       { timeout: 120_000, interval: 500 },

@@ -17,7 +17,14 @@ const pods = "sudo k8s kubectl get pods -A";
 /** The conditions of `k8s status`. docs/troubleshooting.md describes them. */
 const known: Readonly<Record<string, ConditionWords>> = {
   ServicesRunning: { subject: "Services" },
+  ServicesStable: { subject: "Crashes of services" },
   DatastoreAnswers: { subject: "Datastore", command: "sudo k8s datastore status" },
+  DatastoreWritable: { subject: "Writes to the datastore", command: "sudo k8s datastore status" },
+  DatastoreHasRoom: { subject: "Quota of the datastore", command: "sudo k8s datastore status" },
+  DatastoreMembersRespond: { subject: "Members of etcd", command: "sudo k8s datastore status" },
+  DiskHasRoom: { subject: "Disk space", command: "df -h" },
+  DiskWritable: { subject: "Writes to the disk" },
+  LeasesRenewed: { subject: "Leases", command: "sudo k8s kubectl get leases -A" },
   ControlPlaneAnswers: { subject: "Control planes", command: mesh },
   APIServerReady: { subject: "API server", command: logOf("kube-apiserver") },
   NodeReady: { subject: "kubelet", command: logOf("kubelet") },
@@ -48,7 +55,7 @@ export function wordsOf({ name, reason, message }: Condition): ConditionWords & 
   const { namesCommand, ...words }: ConditionWords = known[name] ?? { subject: name };
   const command =
     (namesCommand ? namedCommand(message) : undefined) ??
-    (name === "ServicesRunning" ? logOfFirst(message) : words.command);
+    (name.startsWith("Services") ? logOfFirst(message) : words.command);
   return { ...words, message: message || reason, ...(command === undefined ? {} : { command }) };
 }
 

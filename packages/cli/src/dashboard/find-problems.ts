@@ -9,13 +9,8 @@ import type { Problem, State } from "./view.ts";
 
 const dayMs = 86_400_000;
 const severity: readonly State[] = ["failed", "warning", "unknown", "ok"];
-/** kubelet removes Pods when less than a tenth is free. */
-const fullDisk = 0.85;
-const fullDatastore = 0.8;
 /** k8sd restarts within seconds, for example in an upgrade. */
 const restartMs = 10_000;
-/** A node measures once a minute. */
-const recentSeconds = 300;
 
 type Find = (facts: ClusterFacts) => readonly Problem[];
 
@@ -33,7 +28,6 @@ export function problemsOf(facts: ClusterFacts): readonly Problem[] {
     ofOperations,
     ofSnapshots,
     ofUpgrade,
-    ofDisk,
   ];
   const found = finders.flatMap((find) => find(facts));
   return found.toSorted((a, b) => severity.indexOf(a.state) - severity.indexOf(b.state));
@@ -51,9 +45,12 @@ const ofDaemon: Find = ({ status: { failure, at }, now }) => {
   return [{ state: "failed", subject: "k8sd", message, command: logOf("k8sd"), ...since }];
 };
 
-const ofConditions: Find = ({ status: { value }, certificates }) =>
+const ofConditions: Find = ({ status: { value }, certificates, datastore }) =>
   (value?.conditions ?? []).flatMap((condition) => {
     if (condition.ok || condition["caused-by"] !== undefined) return [];
+    // Such members are problems of their own.
+    if (condition.name === "DatastoreMembersRespond" && datastore.value?.members.some(({ problem }) => problem))
+      return [];
     // These certificates are problems of their own.
     const isShown = certificates.value?.certificates.some(({ name }) => condition.message.includes(name));
     if (condition.name === "CertificatesRenewed" && condition.reason === "External" && isShown) return [];
@@ -119,13 +116,13 @@ const ofDatastore: Find = ({ datastore: { value }, status }) => {
   });
 };
 
-function memberProblem(member: DatastoreMember): Pick<Problem, "state" | "message"> | undefined {
-  const { problem, alarms = [], size = 0, quota } = member;
+/** The conditions report the quota. */
+function memberProblem({ problem, alarms = [] }: DatastoreMember): Pick<Problem, "state" | "message"> | undefined {
   if (problem !== undefined) return { state: "failed", message: `It does not answer: ${problem}.` };
-  if (alarms.includes("NOSPACE")) return { state: "failed", message: "It is full, and refuses changes (NOSPACE)." };
-  if (alarms.length > 0) return { state: "failed", message: `It has raised an alarm: ${alarms.join(", ")}.` };
-  if (quota === undefined || size < fullDatastore * quota) return undefined;
-  return { state: "warning", message: `It has used ${Math.round((100 * size) / quota)} % of its quota.` };
+  const others = alarms.filter((alarm) => alarm !== "NOSPACE");
+  return others.length === 0
+    ? undefined
+    : { state: "failed", message: `It has raised an alarm: ${others.join(", ")}.` };
 }
 
 const externalRemedy =
@@ -212,13 +209,4 @@ const ofUpgrade: Find = ({ upgrade: { value } }) => {
   if (value?.phase !== "failed") return [];
   const message = `It failed: ${value.reason ?? "unknown"}`;
   return [{ state: "warning", subject: "Upgrade", message, command: "sudo k8s upgrade status" }];
-};
-
-const ofDisk: Find = ({ history: { value }, node, now }) => {
-  const used = value?.disk.at(-1) ?? 0;
-  const at = value?.times.at(-1) ?? 0;
-  if (used < fullDisk || now / 1000 - at > recentSeconds) return [];
-  const message = `It is ${Math.floor(used * 100)} % full. kubelet removes Pods above 90 %.`;
-  const command = "sudo du -xh -d 2 /var | sort -h | tail -n 20";
-  return [{ state: used >= 0.95 ? "failed" : "warning", subject: `Disk of ${node}`, message, command }];
 };

@@ -1,7 +1,7 @@
 import type { CertificateStatus, ClusterStatus, DatastoreMember, OperationStatus } from "@k8sd/api-types";
 import { auditRow } from "../format/audit.ts";
 import { residualTime } from "../format/certificates.ts";
-import { mebibytes } from "../format/datastore.ts";
+import { datastoreState, mebibytes } from "../format/datastore.ts";
 import { wholeSeconds } from "../format/time.ts";
 import type { ClusterFacts, Fact, ObservedOperation } from "./facts.ts";
 import { featuresOf } from "./features.ts";
@@ -100,16 +100,17 @@ function roundTrips(times: readonly number[]): string {
 
 function datastore({ datastore: fact, snapshots, history, operations: { value: done = [] } }: ClusterFacts) {
   const table: Table = { id: "datastore", title: "Datastore", columns: ["Fact", "Value"], empty: "Nothing is known." };
-  return section(fact, table, ({ engine, version, problem, alarms, members, size }): readonly Row[] => {
+  return section(fact, table, (report): readonly Row[] => {
+    const { engine, version, members, size } = report;
     const row = (title: string, cell: Cell | undefined, more: Omit<Row, "cells"> = {}): readonly Row[] =>
       cell === undefined ? [] : [{ ...more, cells: [title, cell] }];
-    const isWell = problem === undefined && alarms.length === 0;
+    const { state, text } = datastoreState(report);
     const written = history.value?.["commit-ms"].at(-1) ?? undefined;
     const saved = latest(snapshots.value?.last, done.find(isSavedSnapshot)?.["finished-at"]);
     const largest = members.toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0))[0];
     return [
       ...row("Engine", version === undefined ? engine : `${engine} (API of etcd ${version})`),
-      ...row("State", isWell ? "healthy" : (problem ?? alarms.join("; ")), { state: isWell ? "ok" : "failed" }),
+      ...row("State", text, { state }),
       ...members.flatMap((member) => {
         const isAway = member.problem !== undefined;
         return row(`Member ${member.name}`, memberText(member), { state: isAway ? "failed" : "ok" });

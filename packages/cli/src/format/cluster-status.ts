@@ -24,7 +24,7 @@ function lines(status: ClusterStatus): readonly string[] {
   const rows = [
     ["cluster status:", status.ready ? "ready" : "not ready"],
     ["control plane nodes:", members.length === 0 ? "none" : members.map(memberText).join(", ")],
-    ["high availability:", voters > 2 ? "yes" : "no"],
+    ["high availability:", (status["high-availability"] ?? voters > 2) ? "yes" : "no"],
     ["datastore:", status.datastore.type || "disabled"],
     ["network:", featureText(status.network)],
     ["dns:", featureText(status.dns)],
@@ -107,6 +107,7 @@ function json(status: ClusterStatus): unknown {
     "local-storage": featureFields(status["local-storage"]),
     ...(status.nodes === undefined ? {} : { nodes: status.nodes }),
     ...(status["heard-at"] === undefined ? {} : { "heard-at": status["heard-at"] }),
+    ...(status["high-availability"] === undefined ? {} : { "high-availability": status["high-availability"] }),
     ...(status.conditions === undefined ? {} : { conditions: status.conditions }),
   };
 }
@@ -126,6 +127,7 @@ function yaml(status: ClusterStatus): YamlValue {
     "local-storage": yamlFeature(status["local-storage"]),
     ...(status.nodes === undefined ? {} : { nodes: status.nodes.map(yamlNode) }),
     ...(status["heard-at"] === undefined ? {} : { "heard-at": new PlainScalar(status["heard-at"]) }),
+    ...(status["high-availability"] === undefined ? {} : { "high-availability": status["high-availability"] }),
     ...(status.conditions === undefined ? {} : { conditions: status.conditions.map(yamlCondition) }),
   };
 }

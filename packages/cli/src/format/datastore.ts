@@ -30,14 +30,26 @@ function sealKeyText({ id, coming, leaving, "waiting-for": waiting }: SealKeySta
   return `${change}${condition}.\nSee 'k8s datastore status'.`;
 }
 
+/** The dashboard shows the same. */
+export function datastoreState(report: DatastoreReport): { state: "ok" | "warning" | "failed"; text: string } {
+  const { fault, problem, alarms, degraded, members } = report;
+  const failure = fault ?? problem ?? (alarms.length === 0 ? undefined : alarms.join("; "));
+  if (failure !== undefined) return { state: "failed", text: failure };
+  const voters = members.filter(({ role }) => role === "voter");
+  const responding = voters.filter((member) => member.problem === undefined).length;
+  if (degraded === undefined && responding === voters.length) return { state: "ok", text: "healthy" };
+  return { state: "warning", text: `degraded: ${degraded ?? `${responding} of ${voters.length} members respond`}` };
+}
+
 function lines(report: DatastoreReport): string[] {
-  const { engine, version, endpoints, revision, size, problem, alarms, members, migration } = report;
+  const { engine, version, endpoints, revision, size, warnings = [], members, migration } = report;
   const { "size-in-use": inUse, "seal-key": sealKey } = report;
   const row = (title: string, text: string) => `${`${title}:`.padEnd(12)}${text}`;
   const width = Math.max(...members.map(({ name }) => name.length), 0);
   return [
     row("engine", version === undefined ? engine : `${engine} (API of etcd ${version})`),
-    row("state", problem ?? (alarms.length === 0 ? "healthy" : alarms.join("; "))),
+    row("state", datastoreState(report).text),
+    ...warnings.map((warning) => row("warning", warning)),
     row("endpoints", endpoints.join(", ")),
     ...(revision === undefined ? [] : [row("revision", String(revision))]),
     ...(size === undefined ? [] : [row("size", sizes(size, inUse ?? size))]),

@@ -1,4 +1,5 @@
 import type { ListSnapshotsResponse, Snapshot } from "@k8sd/api-types";
+import { formatBytes } from "@k8sd/lib/bytes.ts";
 import type { Output } from "./output.ts";
 import { table } from "./table.ts";
 import { wholeSeconds } from "./time.ts";
@@ -10,7 +11,7 @@ export function savedOutput(saved: Snapshot): Output {
   const { path, content } = saved;
   const what = content === undefined ? "" : `: ${content.keys} keys at revision ${content.revision}`;
   const lines = [
-    `Saved ${path}${what}, ${size(saved.bytes)}. The test restore succeeded.`,
+    `Saved ${path}${what}, ${formatBytes(saved.bytes)}. The test restore succeeded.`,
     ...(content === undefined ? [] : [`It is encrypted with the key ${content.key}.`]),
   ];
   return { plain: () => lines.join("\n"), json: () => fields(saved), yaml: () => yaml(saved) };
@@ -20,7 +21,7 @@ export function fetchedOutput(fetched: Snapshot): Output {
   const { path, bytes, content } = fetched;
   const key = content === undefined ? "" : `. It is encrypted with the key ${content.key}`;
   const lines = [
-    `Downloaded ${path}, ${size(bytes)}. The checksum is correct.`,
+    `Downloaded ${path}, ${formatBytes(bytes)}. The checksum is correct.`,
     `Restore it with 'k8s snapshot restore ${path} --key-file FILE'${key}.`,
   ];
   return { plain: () => lines.join("\n"), json: () => fields(fetched), yaml: () => yaml(fetched) };
@@ -38,15 +39,8 @@ export function snapshotsOutput({ directory, snapshots }: ListSnapshotsResponse)
 function row({ name, bytes, content, problem = "" }: Snapshot): readonly string[] {
   if (content === undefined) return [name, problem];
   const { created, node, epoch, engine, revision, keys, key, origin = "unknown" } = content;
-  const data = [String(epoch), engine, String(revision), String(keys), size(bytes)];
+  const data = [String(epoch), engine, String(revision), String(keys), formatBytes(bytes)];
   return [name, wholeSeconds(created), node, ...data, key, origin];
-}
-
-function size(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB"];
-  const power = bytes === 0 ? 0 : Math.min(Math.floor(Math.log2(bytes) / 10), units.length - 1);
-  const value = bytes / 1024 ** power;
-  return `${power === 0 ? value : value.toFixed(1)} ${units[power]}`;
 }
 
 /** Puts the keys into a fixed order. */

@@ -45,9 +45,10 @@ export function createEtcdClient(options: EtcdClientOptions): Datastore {
     async status(call) {
       const path = "/etcdserverpb.Maintenance/Status";
       const answer = await channel.unary("ask the state of", path, StatusRequest, StatusResponse, {}, call);
-      const { header, version, dbSize, dbSizeInUse, leader, isLearner, errors } = answer;
+      const { header, version, dbSize, dbSizeInUse, dbSizeQuota, leader, isLearner, errors } = answer;
       const revision = header?.revision ?? 0;
-      return { version, revision, dbSize, dbSizeInUse, leader, memberId: header?.memberId ?? 0n, isLearner, errors };
+      const memberId = header?.memberId ?? 0n;
+      return { version, revision, dbSize, dbSizeInUse, dbSizeQuota, leader, memberId, isLearner, errors };
     },
     async memberList(call) {
       const path = "/etcdserverpb.Cluster/MemberList";

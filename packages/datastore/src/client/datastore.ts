@@ -116,6 +116,8 @@ export interface StatusResult {
   readonly revision: Revision;
   readonly dbSize: number;
   readonly dbSizeInUse: number;
+  /** 0 when there is none, or when it is unknown: etcd reports it since 3.6. */
+  readonly dbSizeQuota: number;
   readonly leader: bigint;
   readonly memberId: bigint;
   readonly isLearner: boolean;

@@ -37,7 +37,7 @@ export function toAppError(action: string, error: unknown): AppError {
     case grpcStatus.resourceExhausted:
       return new AppError("unavailable", message, {
         retryable: false,
-        remedy: "compact and defragment the datastore, then disarm its alarm",
+        remedy: "Its quota or its disk is full; 'k8s status' on a control plane says which, and what to do.",
         details,
       });
     case grpcStatus.dataLoss:

@@ -179,18 +179,16 @@ describe("a problem", () => {
     );
   });
 
-  test("is a full datastore or disk", () => {
-    const member: DatastoreMember = { name: "n1", address: "", role: "voter", size: 90, quota: 100 };
+  test("is a full datastore once, without its symptoms", () => {
+    const member: DatastoreMember = { name: "n1", address: "", role: "voter", alarms: ["NOSPACE"] };
     const datastore: DatastoreReport = { engine: "etcd", endpoints: [], alarms: [], members: [member] };
-    const full = { ...datastore, members: [{ ...member, alarms: ["NOSPACE"] }] };
-    const history = factsWith().history.value;
-    if (history === undefined) throw new Error("the facts have no history");
-    expect(problemsWith({ datastore: fact(datastore) })).toMatchObject([
-      { state: "warning", subject: "Datastore on n1", message: "It has used 90 % of its quota." },
-    ]);
-    expect(problemsWith({ datastore: fact(full) })).toMatchObject([{ state: "failed" }]);
-    expect(problemsWith({ history: fact({ ...history, disk: [0.91] }) })).toMatchObject([
-      { state: "warning", subject: "Disk of node-a", message: expect.stringMatching(/^It is 91 % full/) },
+    const conditions = [
+      condition("DatastoreHasRoom", "the datastore is full"),
+      { ...condition("LeasesRenewed", "restart kubelet"), "caused-by": "DatastoreHasRoom" },
+    ];
+    const { ready: _ready, ...status } = statusWith({ conditions });
+    expect(problemsWith({ status: fact(status), datastore: fact(datastore) })).toMatchObject([
+      { state: "failed", subject: "Quota of the datastore", message: "the datastore is full" },
     ]);
   });
 

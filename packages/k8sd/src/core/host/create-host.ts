@@ -8,6 +8,7 @@ import { createPaths, type Paths, type PathsOptions } from "./paths.ts";
 import { createPreflight } from "./preflight.ts";
 import { createRun, type Run } from "./run.ts";
 import { searchPath } from "./search-path.ts";
+import { withRecentRestarts } from "./services/recent-restarts.ts";
 import type { ServiceManager } from "./services/service-manager.ts";
 import { createSnapServices } from "./services/snap.ts";
 import { createSystemd } from "./services/systemd.ts";
@@ -42,7 +43,7 @@ export function createHost(options: HostOptions, deps: HostDeps = {}): RunningHo
   return {
     paths,
     hostname: hostname(),
-    services,
+    services: withRecentRestarts(services),
     preflight: createPreflight(
       { proc: "/proc", cgroupMount, cgroups },
       { uid: () => process.geteuid?.() ?? 0, now: Date.now, run },

@@ -114,7 +114,7 @@ export function conditionsOf(state: NodeState, status: ClusterStatus | undefined
   const why = unready === undefined ? {} : { reason: unready.reason, message: unready.message };
   return [
     status?.ready ? { type: "ClusterReady", status: "True" } : { type: "ClusterReady", status: "False", ...why },
-    from("ControlPlaneReady", ["DatastoreAnswers", "APIServerReady", "ControlPlaneAnswers"]),
+    from("ControlPlaneReady", ["DatastoreAnswers", "DatastoreWritable", "APIServerReady", "ControlPlaneAnswers"]),
     from("NodeReady", [node]),
     ...(status?.network.enabled && node === "NodeReady"
       ? [from("CniAddonReady", ["NodeReady", "PodNetworkReady", "PodsForwarded"])]

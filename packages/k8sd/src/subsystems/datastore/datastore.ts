@@ -5,6 +5,7 @@ import { storedFields } from "../../core/node/stored-node.ts";
 import { operation } from "../../core/operations/operation.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import type { CertificatesApi } from "../certificates/api.ts";
+import { createDatastoreHealth, type DatastoreHealth } from "./health.ts";
 import { maintainDatastore } from "./maintain-datastore.ts";
 import { createMigrateExecutors } from "./migrate/executors.ts";
 import type { Migration } from "./migrate/migrate.ts";
@@ -17,7 +18,7 @@ import { watchDisk } from "./watch-disk.ts";
 export function createDatastore(
   core: Core,
   uses: { readonly certificates: CertificatesApi },
-): Subsystem & { readonly api: Migration } {
+): Subsystem & { readonly api: Migration & { readonly health: DatastoreHealth } } {
   const { host, member, runner, journal, paths, log, now } = core;
   const api = createMigration({
     host,
@@ -27,9 +28,10 @@ export function createDatastore(
     sealKey: uses.certificates.sealKey,
     datastore: () => core.connections().datastore(),
   });
+  const health = createDatastoreHealth(core);
   return {
-    api,
-    routes: datastoreRoutes(api),
+    api: { ...api, health },
+    routes: datastoreRoutes(api, health),
     operations: [
       operation(migrateOperation, {
         input: storedFields(["before", "after"], core.nodeForm),

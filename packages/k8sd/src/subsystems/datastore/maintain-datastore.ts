@@ -14,6 +14,8 @@ export interface DefragmentDeps {
 }
 
 const periodMs = 60_000;
+/** Somebody is probably making room, and the cluster waits for it. */
+const fullMs = 20_000;
 
 /** Defragments etcd and keeps free space in its quota. */
 export function maintainDatastore({ connect, datastore, log, now }: DefragmentDeps): Controller {
@@ -26,10 +28,10 @@ export function maintainDatastore({ connect, datastore, log, now }: DefragmentDe
         const { defragmented, full } = await maintainEtcd({ calls, log }, options.endpoints[0] ?? "", signal);
         // A full datastore would refuse this write too.
         if (full !== "still full") await noteDefragmented(await datastore(), defragmented, now(), signal);
+        return full === "still full" ? fullMs : periodMs;
       } finally {
         calls.close();
       }
-      return periodMs;
     },
   };
 }

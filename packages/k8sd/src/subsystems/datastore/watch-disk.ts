@@ -1,5 +1,7 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { errorCode, errorText } from "@k8sd/lib/app-error.ts";
+import { diskNotice } from "../../core/node/disk-notice.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 
@@ -8,8 +10,16 @@ const lookMs = 20_000;
 const slowMs = 100;
 /** Three slow looks in a row, because a backup or an update may occupy the disk for a moment. */
 const looks = 3;
+const failingMs = 2_000;
 
-/** Reports a disk that is too slow for the datastore, which is the cause of errors elsewhere. */
+const remedies: Readonly<Record<string, string>> = {
+  ENOSPC: "Free some space or enlarge it",
+  EDQUOT: "Free some space or raise the disk quota",
+  EROFS: "See 'dmesg' for the reason, repair the file system and mount it read-write",
+  EIO: "See 'dmesg' for the reason, and repair or replace the disk",
+};
+
+/** Reports a disk that is too slow for the datastore or refuses writes, which is the cause of errors elsewhere. */
 export function watchDisk(
   directory: string,
   { notices, measure = timeToWrite }: { notices: Pick<Notices, "set">; measure?: typeof timeToWrite },
@@ -18,7 +28,18 @@ export function watchDisk(
   return {
     name: "watch-disk",
     reconcile: async () => {
-      last.push(await measure(directory));
+      try {
+        last.push(await measure(directory));
+      } catch (error) {
+        const remedy = remedies[String(errorCode(error))];
+        if (remedy === undefined) throw error;
+        // DiskHasRoom reports a disk that is visibly full.
+        const isReported = (await diskNotice([directory]))?.rootCause;
+        const message = `the disk of ${directory} refuses writes (${errorText(error)}). ${remedy}`;
+        notices.set("DiskWritable", isReported ? undefined : { reason: "WriteFailed", message, rootCause: true });
+        return failingMs;
+      }
+      notices.set("DiskWritable", undefined);
       if (last.length > looks) last.shift();
       const least = Math.min(...last);
       notices.set("DiskFastEnough", last.length === looks && least > slowMs ? noticeOf(directory, least) : undefined);

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { readEditedText } from "@k8sd/lib/read-file.ts";
+import { reasonIn } from "@k8sd/lib/reason-in-log.ts";
 import { etcd, etcdData } from "../../core/components/etcd.ts";
 import { readMemberId } from "../../core/datastore/etcd/wal.ts";
 import type { Paths } from "../../core/host/paths.ts";
 import { parseArgs } from "../../core/host/services/args-file.ts";
-import { reasonIn } from "../../core/host/services/reason-in-log.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 
 export interface DataLossDeps {

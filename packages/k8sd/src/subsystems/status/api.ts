@@ -7,69 +7,50 @@ import type {
   NodeStatus,
   NodeVersions,
 } from "@k8sd/api-types";
-import { createShared } from "@k8sd/lib/shared.ts";
 import type { DatastoreSpec } from "../../core/components/component.ts";
 import { effectiveConfig } from "../../core/config/user-facing.ts";
-import type { Host } from "../../core/host/host.ts";
-import { readBootId } from "../../core/host/processes.ts";
-import type { ServiceManager, ServiceStatus } from "../../core/host/services/service-manager.ts";
-import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { Liveness } from "../../core/mesh/member-table.ts";
-import type { Connections } from "../../core/node/connections.ts";
+import type { KnownConfig } from "../../core/node/cluster-config.ts";
 import type { NodeContext, Original } from "../../core/node/context.ts";
 import { engineName } from "../../core/node/datastore-spec.ts";
-import type { Notice, Notices } from "../../core/node/notices.ts";
+import type { Notices } from "../../core/node/notices.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { NodeIdentity } from "../../core/node-db/identity.ts";
 import { meshLinks, meshStatus } from "../../core/peers/mesh-status.ts";
-import { quorumAdvice } from "../../core/peers/quorum-advice.ts";
-import type { Roster } from "../../core/peers/roster.ts";
 import type { MemberMesh } from "../../core/peers/run-mesh.ts";
-import { createFeatureStates, type FeatureStatesDeps, featureStatuses } from "../features/status.ts";
-import { observeConditions } from "./conditions.ts";
+import { createFeatureStates, featureStatuses } from "../features/status.ts";
 import { nodeHistory } from "./history.ts";
+import { createNodeObserver, type ObserverDeps, type ObserverSources } from "./observe-node.ts";
 import { ownTaints } from "./own-taints.ts";
 import { rootCausesFirst } from "./root-causes.ts";
 import type { Samples } from "./samples.ts";
 import { nodeVersions } from "./versions.ts";
 import { findWithoutVote, withoutVoteNotice } from "./without-vote.ts";
 
-const servicesMs = 15_000;
-
 type Member = NodeIdentity<LocalNode>;
 type NodeOfCluster = NonNullable<ClusterStatus["nodes"]>[number];
 
-export interface StatusDeps extends Pick<FeatureStatesDeps, "nodeKey" | "members">, Pick<NodeContext, "versions"> {
+export interface StatusDeps extends ObserverDeps, Pick<NodeContext, "nodeKey" | "versions"> {
   readonly mesh: Pick<MemberMesh, "state" | "links">;
-  readonly host: Pick<Host, "paths"> & { readonly services: Pick<ServiceManager, "statuses"> };
+  readonly config: Pick<KnownConfig, "current">;
   /** This node's own record; throws before it is a member. */
   readonly member: () => Member;
-  readonly connections: () => Connections;
-  readonly roster: Pick<Roster, "members" | "heardAt">;
   readonly liveness: () => ReadonlyMap<string, Liveness> | undefined;
   readonly notices: Pick<Notices, "all">;
-  readonly contact: ContactOf;
   readonly original: () => Original | undefined;
-  readonly now: () => number;
 }
 
-export interface StatusSources {
-  /** Set while the cluster's data is being migrated. */
-  readonly moving: () => Notice | undefined;
+export interface StatusSources extends ObserverSources {
   readonly samples: Samples;
 }
 
 export type StatusApi = ReturnType<typeof createStatusApi>;
 
 /** The status of this node and its cluster. */
-export function createStatusApi(deps: StatusDeps, { moving, samples }: StatusSources) {
-  const { host, member, connections, roster, liveness, notices, now } = deps;
+export function createStatusApi(deps: StatusDeps, { samples, ...sources }: StatusSources) {
+  const { member, connections, roster, liveness, notices, now } = deps;
   const features = createFeatureStates(deps);
-  /** Each look at the services starts a process, so that requests at the same time share one. */
-  const shared = createShared<readonly ServiceStatus[]>(servicesMs);
-  const services: Pick<ServiceManager, "statuses"> = {
-    statuses: (names, signal) => shared(names.join(), signal, (abort) => host.services.statuses(names, abort)),
-  };
+  const observe = createNodeObserver(deps, sources);
 
   const otherControlPlanes = (self: Member) =>
     roster.members().filter(({ id, role, state }) => id !== self.id && role === "control-plane" && state === "active");
@@ -110,46 +91,35 @@ export function createStatusApi(deps: StatusDeps, { moving, samples }: StatusSou
         async () => connections().datastore(),
         signal,
       );
-      // Nothing runs on a copy, and its notice says why.
-      const observed =
-        deps.original() !== undefined
-          ? []
-          : await observeConditions(
-              input,
-              {
-                services,
-                datastore: isWorker ? undefined : async () => connections().datastore(),
-                kube: input.kubernetes && !isWorker ? async () => connections().kube() : undefined,
-                moving,
-                quorumRemedy: () => quorumAdvice(input.spec, { members: roster.members, contact: deps.contact }),
-                heardAt: roster.heardAt,
-                bootId: readBootId,
-                now,
-              },
-              signal,
-            );
+      // Features follow the cluster's configuration, which this node may not have applied yet.
+      const config = deps.config.current()?.config ?? input.config;
+      const [{ findings, isHighlyAvailable }, withoutVote] = await Promise.all([
+        // Nothing runs on a copy, and its notice says why.
+        deps.original() === undefined ? observe(self, signal) : { findings: [], isHighlyAvailable: false },
+        votes,
+      ]);
       const at = new Date(now()).toISOString();
-      const withoutVote = await votes;
       const away = withoutVoteNotice(withoutVote, deps.contact);
       const noted = [...notices.all(), ...(away === undefined ? [] : [{ name: "ControlPlanesVote", ...away }])];
       const conditions = rootCausesFirst([
-        ...observed,
+        ...findings,
         ...noted.map((notice) => ({ ...notice, ok: false, "observed-at": at })),
       ]);
-      const ready = observed.every(({ ok }) => ok) && noted.every(({ harmless }) => harmless);
+      const ready = conditions.every(({ ok, harmless }) => ok || harmless);
       const { datastore } = input.spec;
       const heardAt = isWorker ? roster.heardAt() : undefined;
       return {
         ...(ready ? { ready: true as const } : {}),
         members: memberStatuses(self, withoutVote),
-        config: effectiveConfig(input.config),
+        config: effectiveConfig(config),
         datastore: {
           type: engineName(self.node),
           ...(isWorker ? {} : externalServers(datastore)),
         },
-        ...featureStatuses(input.config, await known, now()),
+        ...featureStatuses(config, await known, now()),
         nodes: nodeStatuses(),
         ...(heardAt === undefined ? {} : { "heard-at": new Date(heardAt).toISOString() }),
+        "high-availability": isHighlyAvailable,
         conditions,
       };
     },

@@ -1,6 +1,6 @@
-import { statfs } from "node:fs/promises";
 import { freemem, totalmem } from "node:os";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import { readDiskSpace } from "@k8sd/lib/disk-space.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { nodes } from "../../core/kube/resources.ts";
@@ -39,7 +39,7 @@ export function recordSamples(deps: SamplerDeps): Controller {
       const [commitMs, apiMs, disk] = await Promise.all([
         orUndefined(datastore && (async () => timeToCommit(await datastore(), deadline))),
         orUndefined(kube && (async () => timeToRead(name, await kube(), deadline))),
-        orUndefined(() => usedPart(directory)),
+        orUndefined(async () => (await readDiskSpace(directory)).usedPart),
       ]);
       signal.throwIfAborted();
       const memory = rounded(1 - freemem() / totalmem());
@@ -77,12 +77,6 @@ async function timeToRead(name: string, kube: KubeClient, signal: AbortSignal): 
   const start = performance.now();
   await client.get(nodes, { name }, { signal });
   return performance.now() - start;
-}
-
-/** As `df` computes it: without the blocks that only root may use. */
-async function usedPart(directory: string): Promise<number> {
-  const { blocks, bfree, bavail } = await statfs(directory);
-  return (blocks - bfree) / (blocks - bfree + bavail);
 }
 
 function unreachableOf({ liveness, members }: Pick<SamplerDeps, "liveness" | "members">): number | undefined {

@@ -49,7 +49,7 @@ export function reportUnreadyNodes({ name: own, notices, kube }: ClusterCheckDep
       before = now;
       notices.set("NodesReady", note("NotReady", unready));
       notices.set("NodesHaveRoom", note("Pressure", allNodes.items.flatMap(pressuresOf)));
-      notices.set("PodsStart", podsNotice(reasons.flat(), own));
+      notices.set("PodsStart", note("NoSandbox", reasons.flat()));
       notices.set("APIServicesAvailable", note("NoServer", missing.map(apiServiceProblem)));
       return periodMs;
     },
@@ -93,24 +93,8 @@ function hasNoSandbox({ metadata, status }: Pod): boolean {
   return condition?.status === "False" && metadata?.deletionTimestamp === undefined;
 }
 
-interface SandboxProblem {
-  readonly node: string;
-  readonly text: string;
-  /** True when the Pod network is the reason, so that no new Pod of the node can start. */
-  readonly isNetwork: boolean;
-}
-
-/** This node is not ready when its own new Pods get no network. */
-function podsNotice(problems: readonly SandboxProblem[], own: string): Notice | undefined {
-  const found = note(
-    "NoSandbox",
-    problems.map(({ text }) => text),
-  );
-  if (found === undefined || !problems.some(({ node, isNetwork }) => node === own && isNetwork)) return found;
-  return { reason: found.reason, message: found.message };
-}
-
-async function sandboxProblem(pod: Pod, kube: KubeClient, signal: AbortSignal): Promise<readonly SandboxProblem[]> {
+/** Only a note, because a Pod's own settings can cause it. PodNetworkReady reports a node on which no Pod gets a network. */
+async function sandboxProblem(pod: Pod, kube: KubeClient, signal: AbortSignal): Promise<readonly string[]> {
   const { name = "", namespace = "", uid = "" } = pod.metadata ?? {};
   const fieldSelector = `reason=FailedCreatePodSandBox,involvedObject.uid=${uid}`;
   const { items } = await kube.list(events, { signal, namespace, fieldSelector });
@@ -119,8 +103,5 @@ async function sandboxProblem(pod: Pod, kube: KubeClient, signal: AbortSignal): 
   // The runtime's own words come after the sandbox's ID.
   const why = message.replace(/^.*sandbox "[0-9a-f]+": /s, "");
   const node = pod.spec?.nodeName ?? "its node";
-  const text = `Pod ${namespace}/${name} does not start on ${node}: ${why}`;
-  // Multus fails for a Pod that asks for a network that does not exist; other Pods start.
-  const isNetwork = message.includes("network for sandbox") && !message.includes('plugin type="multus');
-  return [{ node, text, isNetwork }];
+  return [`Pod ${namespace}/${name} does not start on ${node}: ${why}`];
 }

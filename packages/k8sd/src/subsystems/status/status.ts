@@ -2,11 +2,11 @@ import type { Core } from "../../core/core.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { connectToControlPlane } from "../../core/peers/any-control-plane.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
-import type { Migration } from "../datastore/migrate/migrate.ts";
 import type { NetworkApi } from "../network/api.ts";
 import type { StatusApi } from "./api.ts";
 import { createStatusApi } from "./api.ts";
 import { daemonMetrics } from "./daemon-metrics.ts";
+import type { ObserverSources } from "./observe-node.ts";
 import { publishNodeState } from "./publish-node-state.ts";
 import { recordSamples } from "./record-samples.ts";
 import { reportUnreadyNodes } from "./report-unready-nodes.ts";
@@ -18,11 +18,11 @@ import { watchPorts } from "./watch-ports.ts";
 /** Conditions of the node and its cluster, their history, and the daemon's metrics. */
 export function createStatus(
   core: Core,
-  uses: { readonly network: NetworkApi; readonly datastore: Migration },
+  uses: { readonly network: NetworkApi; readonly datastore: ObserverSources },
 ): Subsystem & { readonly api: StatusApi } {
   const { contact, journal, liveness, members, nodeKey, notices, paths } = core;
   const samples = createSamples(core.db, core.now);
-  const api = createStatusApi(core, { moving: uses.datastore.moving, samples });
+  const api = createStatusApi(core, { moving: uses.datastore.moving, health: uses.datastore.health, samples });
 
   const ports = (): Controller =>
     watchPorts(core.member, {

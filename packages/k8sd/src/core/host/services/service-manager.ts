@@ -23,6 +23,8 @@ export interface ServiceStatus {
   readonly pid?: number;
   /** How often the service manager restarted it after an unexpected exit. */
   readonly restarts?: number;
+  /** The restarts of the last minutes; only `statuses` reports them. */
+  readonly recentRestarts?: number;
   /** Why it is not running: "exit code 1", "killed by signal 9". */
   readonly reason?: string;
 }
@@ -45,6 +47,8 @@ export interface ServiceManager {
   statuses(names: readonly string[], signal: AbortSignal): Promise<readonly ServiceStatus[]>;
   /** Stops it and deletes what `apply` wrote. */
   remove(name: string, signal: AbortSignal): Promise<void>;
+  /** The systemd unit, for commands in messages; absent without systemd. */
+  unitOf?(name: string): string;
   /** The last lines it printed, for error messages. */
   logs(name: string, lines: number, signal: AbortSignal): Promise<readonly string[]>;
 }

@@ -7,7 +7,7 @@ import type { Run } from "../run.ts";
 import { readJournal } from "./run-journalctl.ts";
 import { checkedServiceName, createServiceFiles } from "./service-files.ts";
 import type { ServiceManager, ServiceStatus } from "./service-manager.ts";
-import { parseUnits, unitProperties } from "./unit-status.ts";
+import { parseUnits, unitProperties, unitStatus } from "./unit-status.ts";
 
 export interface SnapOptions {
   readonly paths: Pick<Paths, "args" | "appliedArgs" | "startedArgs">;
@@ -31,6 +31,8 @@ const queryMs = 30_000;
 interface Listed {
   readonly enabled: boolean;
   readonly active: boolean;
+  /** What systemd knows about a service that has crashed. */
+  readonly crashes: Omit<ServiceStatus, "state">;
 }
 
 /** Runs the services that the snap declares. snapd owns their units; the argument files are the usual ones. */
@@ -47,11 +49,12 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
     if (names.length === 0) return [];
     const argv = ["systemctl", "show", `--property=${unitProperties.join(",")}`, ...names.map(unitName)];
     const { stdout } = await deps.run(argv, { signal, timeoutMs: queryMs });
-    return parseUnits(stdout).map(({ LoadState, UnitFileState, ActiveState }) =>
-      LoadState === "not-found"
-        ? undefined
-        : { enabled: UnitFileState === "enabled", active: ActiveState === "active" },
-    );
+    return parseUnits(stdout).map((unit) => {
+      if (unit.LoadState === "not-found") return undefined;
+      const { state: _state, ...facts } = unitStatus(unit);
+      const crashes = facts.restarts ? facts : {};
+      return { enabled: unit.UnitFileState === "enabled", active: unit.ActiveState === "active", crashes };
+    });
   }
 
   const show = async (name: string, signal: AbortSignal) => (await list([name], signal))[0];
@@ -116,8 +119,9 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
 
   function statusOf(found: Listed | undefined): ServiceStatus {
     if (found === undefined) return { state: "stopped", reason: "not installed" };
-    if (found.active) return { state: "running" };
-    return found.enabled ? { state: "failed", reason: "it is enabled but does not run" } : { state: "stopped" };
+    if (found.active) return { state: "running", ...found.crashes };
+    if (!found.enabled) return { state: "stopped" };
+    return { state: "failed", reason: "it is enabled but does not run", ...found.crashes };
   }
 
   return {
@@ -155,6 +159,7 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
         await files.remove(name);
       }),
 
+    unitOf: unitName,
     logs: (name, lines, signal) => readJournal(deps, { service: name, match: ["-u", unitName(name)], lines }, signal),
   };
 }

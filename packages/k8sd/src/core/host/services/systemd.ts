@@ -173,6 +173,7 @@ export function createSystemd(options: SystemdOptions, deps: SystemdDeps): Servi
         await load(name, deadline);
       }),
 
+    unitOf: unitName,
     logs: readLogs,
   };
 }

@@ -72,12 +72,7 @@ describe("cluster conditions on control planes", () => {
 
     api.put("/api/v1/pods/web-1", { metadata: web, spec: { nodeName: "n1" }, status: waits } as object);
     await check.reconcile(signal);
-    // The Pods of this node get no network, so it is not ready.
-    expect(notices.all().find(({ name }) => name === "PodsStart")).not.toHaveProperty("harmless");
-    const multus = message.replace('no plugin "gone"', 'plugin type="multus-shim" failed (add): no network "gone"');
-    api.put("/api/v1/namespaces/shop/events/e1", { metadata: { name: "e1" }, message: multus } as object);
-    await check.reconcile(signal);
-    // That Pod alone asks for a network that does not exist.
+    // The Pod's own annotations can cause this, so its node stays ready.
     expect(notices.all().find(({ name }) => name === "PodsStart")).toHaveProperty("harmless", true);
 
     for (const path of ["/api/v1/nodes/n2", metrics, "/api/v1/pods/web-1"]) api.remove(path);

@@ -15,3 +15,15 @@ test("reports a disk that stays slow, with its cause, until it is fast again", a
   expect(looks).toEqual([undefined, undefined, undefined, undefined, slow, undefined]);
   expect(notices.all()).toEqual([]);
 });
+
+test("reports a disk that has become read-only as a root cause, until it accepts a write", async () => {
+  const notices = createNotices();
+  const results = [() => Promise.reject(Object.assign(new Error("read-only"), { code: "EROFS" })), async () => 1];
+  const watch = watchDisk("/data", { notices, measure: async () => (await results.shift()?.()) ?? 0 });
+  await watch.reconcile(AbortSignal.timeout(1_000));
+  expect(notices.all()).toMatchObject([
+    { rootCause: true, message: expect.stringMatching(/\/data refuses writes.*dmesg/) },
+  ]);
+  await watch.reconcile(AbortSignal.timeout(1_000));
+  expect(notices.all()).toEqual([]);
+});

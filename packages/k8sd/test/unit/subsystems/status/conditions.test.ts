@@ -1,10 +1,34 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
 import { expect, test } from "vitest";
-import { observeConditions } from "../../../../src/subsystems/status/conditions.ts";
+import { type ConditionDeps, observeConditions } from "../../../../src/subsystems/status/conditions.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 
 const account = "/api/v1/namespaces/default/serviceaccounts/default";
+
+async function observe(deps: Partial<ConditionDeps>) {
+  const conditions = await observeConditions(
+    aBootstrapInput({ kubernetes: true }),
+    {
+      services: async (_node, signal) => {
+        await sleep(20, signal);
+        return { running: { ok: true, reason: "AllRunning", message: "" }, stable: undefined };
+      },
+      datastore: async () => ({ status: async () => ({ leader: 1n }) }) as never,
+      write: async () => {},
+      quorumRemedy: () => "",
+      heardAt: () => 0,
+      kube: undefined,
+      leases: undefined,
+      moving: () => undefined,
+      bootId: async () => "this",
+      now: () => 0,
+      ...deps,
+    },
+    AbortSignal.timeout(10_000),
+  );
+  return Object.fromEntries(conditions.map((condition) => [condition.name, condition]));
+}
 
 test.each([
   ["not-found", { ok: false, reason: "NoServiceAccount" }],
@@ -15,21 +39,8 @@ test.each([
     if (path === account && kind !== undefined) throw new AppError(kind, "no");
     return "ok";
   };
-  const conditions = await observeConditions(
-    aBootstrapInput({ kubernetes: true }),
-    {
-      services: { statuses: async (names) => names.map(() => ({ state: "running" }) as never) },
-      datastore: undefined,
-      quorumRemedy: () => "",
-      heardAt: () => 0,
-      kube: async () => ({ raw, get: async () => ({}) }) as never,
-      moving: () => undefined,
-      bootId: async () => "this",
-      now: () => 0,
-    },
-    AbortSignal.timeout(10_000),
-  );
-  expect(conditions.find(({ name }) => name === "APIServerReady")).toMatchObject(expected);
+  const conditions = await observe({ kube: async () => ({ raw, get: async () => ({}) }) as never });
+  expect(conditions.APIServerReady).toMatchObject(expected);
 });
 
 test.each([
@@ -38,47 +49,33 @@ test.each([
   ["earlier", { ok: false, reason: "EarlierBoot" }],
 ] as const)("the node is ready only by a report from this boot of the machine: %j", async (bootID, expected) => {
   const node = { status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo: { bootID } } };
-  const conditions = await observeConditions(
-    aBootstrapInput({ kubernetes: true }),
-    {
-      services: { statuses: async () => [] },
-      datastore: undefined,
-      quorumRemedy: () => "",
-      heardAt: () => 0,
-      kube: async () => ({ raw: async () => "ok", get: async () => node }) as never,
-      moving: () => undefined,
-      bootId: async () => "this",
-      now: () => 0,
-    },
-    AbortSignal.timeout(10_000),
-  );
-  expect(conditions.find(({ name }) => name === "NodeReady")).toMatchObject(expected);
+  const conditions = await observe({ kube: async () => ({ raw: async () => "ok", get: async () => node }) as never });
+  expect(conditions.NodeReady).toMatchObject(expected);
 });
 
-test("services run also while the datastore has no quorum", async () => {
-  const answersLater = async (names: readonly string[], signal: AbortSignal) => {
-    await sleep(20, signal);
-    return names.map(() => ({ state: "running" }) as never);
-  };
-  const conditions = await observeConditions(
-    aBootstrapInput({ kubernetes: true }),
-    {
-      services: { statuses: answersLater },
-      datastore: async () => ({ status: async () => ({ leader: 0n }) }) as never,
-      quorumRemedy: () => "Start n2.",
-      heardAt: () => 0,
-      kube: async () =>
-        ({ raw: (_path: string, { signal }: { signal: AbortSignal }) => sleep(60_000, signal) }) as never,
-      moving: () => undefined,
-      bootId: async () => "this",
-      now: () => 0,
-    },
-    AbortSignal.timeout(10_000),
-  );
-  expect(conditions.map(({ name, ok }) => [name, ok])).toEqual([
-    ["ServicesRunning", true],
-    ["DatastoreAnswers", false],
-    ["APIServerReady", false],
-    ["NodeReady", false],
-  ]);
+test("a datastore that responds but refuses a write is not ready", async () => {
+  const write = () => Promise.reject(new AppError("unavailable", "cannot write: read-only", { remedy: "Fix it." }));
+  expect(await observe({ write })).toMatchObject({
+    DatastoreAnswers: { ok: true },
+    DatastoreWritable: { ok: false, message: "cannot write: read-only. Fix it." },
+  });
+});
+
+test("nothing waits for a datastore without a quorum, and services run nevertheless", async () => {
+  const hang = (signal: AbortSignal) => sleep(60_000, signal) as Promise<never>;
+  const conditions = await observe({
+    datastore: async () => ({ status: async () => ({ leader: 0n }) }) as never,
+    write: hang,
+    leases: hang,
+    kube: async () => ({ raw: (_path: string, { signal }: { signal: AbortSignal }) => hang(signal) }) as never,
+  });
+  const ended = { ok: false, message: expect.stringContaining("no quorum") };
+  expect(conditions).toMatchObject({
+    ServicesRunning: { ok: true },
+    DatastoreAnswers: { ok: false, reason: "NoQuorum" },
+    DatastoreWritable: ended,
+    APIServerReady: ended,
+    NodeReady: { ok: false },
+    LeasesRenewed: ended,
+  });
 });

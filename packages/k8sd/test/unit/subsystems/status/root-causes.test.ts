@@ -29,6 +29,31 @@ describe("rootCausesFirst", () => {
     ]);
   });
 
+  const services = (...parts: string[]) => unmet("ServicesRunning", { parts });
+
+  test.each([
+    ["ServicesRunning", [services("etcd", "kube-apiserver"), unmet("DatastoreAnswers"), unmet("PodNetworkReady")]],
+    ["DatastoreAnswers", [services("kube-scheduler"), unmet("DatastoreAnswers"), unmet("LeasesRenewed")]],
+    [
+      "AddressPresent",
+      [unmet("PodNetworkReady"), unmet("NameServersAnswer", { harmless: true }), unmet("AddressPresent")],
+    ],
+    [
+      "ServicesRunning",
+      [unmet("APIServerReady", { parts: ["default-service-account"] }), services("kube-controller-manager")],
+    ],
+  ])("traces observed conditions back to %s", (cause, findings) => {
+    const symptoms = findings.filter(({ name }) => name !== cause).map(({ name }) => [name, cause]);
+    expect(causesOf(...findings)).toEqual([[cause, undefined], ...symptoms]);
+  });
+
+  test("shows faults that do not depend on each other", () => {
+    expect(causesOf(services("containerd", "kube-scheduler"), unmet("DatastoreAnswers"))).toEqual([
+      ["ServicesRunning", undefined],
+      ["DatastoreAnswers", undefined],
+    ]);
+  });
+
   test("hides nothing behind a note", () => {
     expect(causesOf(unmet("NodeReady"), unmet("Minor", { rootCause: true, harmless: true }))).toEqual([
       ["NodeReady", undefined],
