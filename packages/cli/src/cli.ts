@@ -28,6 +28,8 @@ export async function runCli(argv: readonly string[], deps: CliDeps): Promise<nu
     // commander also throws after it has printed the help.
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
     deps.printError(error instanceof CliError ? error.text : `Error: ${messageOf(error)}\n`);
+    const why = await (await import("./client/errors.ts")).explainUnreachable(error);
+    if (why !== undefined) deps.printError(`\n${why}\n`);
     if (program.opts().debug && error instanceof Error) deps.printError(`\n${error.stack ?? ""}\n`);
     return error instanceof CliError ? error.exitCode : 1;
   }

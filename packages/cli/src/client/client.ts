@@ -76,8 +76,11 @@ async function whileStarting<T>(signal: AbortSignal, patienceMs: number, ask: ()
       const patience =
         error instanceof UnreachableError ? patienceMs : isStarting(error) ? Math.max(startingForMs, patienceMs) : 0;
       if (Date.now() - begun >= patience) throw error;
+      await pause(retryEveryMs, signal).catch((reason: unknown) => {
+        // A daemon that is down explains more than the deadline.
+        throw error instanceof UnreachableError ? error : reason;
+      });
     }
-    await pause(retryEveryMs, signal);
   }
 }
 

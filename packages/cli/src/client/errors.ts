@@ -9,7 +9,21 @@ export class ServerError extends Error {
 }
 
 /** No process listens on the socket. */
-export class UnreachableError extends Error {}
+export class UnreachableError extends Error {
+  readonly socketPath: string;
+
+  constructor(socketPath: string, reason: string, options?: ErrorOptions) {
+    super(`cannot connect to ${socketPath}: ${reason}`, options);
+    this.socketPath = socketPath;
+  }
+}
+
+/** Says why k8sd is down, if that is the cause of the error. */
+export async function explainUnreachable(error: unknown): Promise<string | undefined> {
+  if (!(error instanceof Error)) return undefined;
+  if (!(error instanceof UnreachableError)) return explainUnreachable(error.cause);
+  return (await import("./daemon-down.ts")).whyDaemonIsDown(error.socketPath);
+}
 
 /** The connection ended before the answer was complete. */
 export class LostConnectionError extends Error {}

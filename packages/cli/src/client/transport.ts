@@ -53,7 +53,7 @@ function toClientError(error: Error, socketPath: string): Error {
   const code = "code" in error ? error.code : undefined;
   if (code === "ENOENT" || code === "ECONNREFUSED") {
     const reason = code === "ENOENT" ? "no such file or directory" : "connection refused";
-    return new UnreachableError(`cannot connect to ${socketPath}: ${reason}`, { cause: error });
+    return new UnreachableError(socketPath, reason, { cause: error });
   }
   if (code === "ECONNRESET" || code === "EPIPE") {
     return new LostConnectionError("k8sd closed the connection before it answered", { cause: error });

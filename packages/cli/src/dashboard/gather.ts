@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { OperationStatus } from "@k8sd/api-types";
 import { type Client, deadline } from "../client/client.ts";
-import { QueryError, UnreachableError } from "../client/errors.ts";
+import { explainUnreachable, QueryError, UnreachableError } from "../client/errors.ts";
 import { messageOf } from "../terminal/cli-error.ts";
 import type { ClusterFacts, Fact, Failure, ObservedOperation } from "./facts.ts";
 
@@ -69,7 +69,7 @@ export function createGatherer(client: Pick<Client, "call">, { hostname, now }: 
   }
 
   const node = question(60_000, () => client.call("localNode", inTime()));
-  const status = question(2_000, async () => (await client.call("nodeView", inTime())).status);
+  const status = question(2_000, async () => (await client.call("nodeView", inTime()).catch(explained)).status);
   // k8sd connects to unreachable nodes for this answer.
   const mesh = question(5_000, () => client.call("meshStatus", inTime()));
   const links = question(10_000, () => client.call("meshLinks", inTime()));
@@ -113,6 +113,11 @@ export function createGatherer(client: Pick<Client, "call">, { hostname, now }: 
       };
     },
   };
+}
+
+async function explained(error: unknown): Promise<never> {
+  const why = await explainUnreachable(error);
+  throw why === undefined ? error : new Error(why);
 }
 
 function failureOf(error: unknown): Failure {
