@@ -7,8 +7,8 @@ import type { KnownMember } from "../../core/peers/roster.ts";
 export interface LeaderLeasesDeps {
   readonly kube: () => Promise<Pick<KubeClient, "get" | "patch">>;
   readonly members: () => readonly Pick<KnownMember, "id" | "role" | "state">[];
-  /** When the machine started, in milliseconds since the Unix epoch. */
-  readonly bootedAt: () => Promise<number>;
+  /** No process of the component is older than this time, in milliseconds since the Unix epoch. */
+  readonly runsSince: (component: string, signal: AbortSignal) => Promise<number>;
 }
 
 const programs = ["kube-controller-manager", "kube-scheduler"] as const;
@@ -17,17 +17,17 @@ const waitMs = 500;
 const doneMs = 3_600_000;
 
 /**
- * On the only control plane, releases the leader leases from before the machine started. The programs would wait half a minute for
- * their predecessors, while Services point to the old addresses of Pods. With several control planes, the holder may be alive and
- * have another time.
+ * On the only control plane, releases the leader leases of ended processes, as after a boot or a restore. The programs would wait half a
+ * minute for their predecessors, while Services point to the old addresses of Pods. With several control planes, the holder may be
+ * alive and have another time.
  */
-export function releaseLeaderLeases(self: string, { kube, members, bootedAt }: LeaderLeasesDeps): Controller {
+export function releaseLeaderLeases(self: string, { kube, members, runsSince }: LeaderLeasesDeps): Controller {
   async function release(name: string, signal: AbortSignal): Promise<void> {
     const client = await kube();
     const ref = { namespace: "kube-system", name };
     try {
       const { metadata, spec } = await client.get(leases, ref, { signal });
-      const isOld = Date.parse(spec?.renewTime ?? "") < (await bootedAt());
+      const isOld = Date.parse(spec?.renewTime ?? "") < (await runsSince(name, signal));
       if (!spec?.holderIdentity || !isOld) return;
       const patch = { metadata: { resourceVersion: metadata?.resourceVersion }, spec: { holderIdentity: "" } };
       await client.patch(leases, ref, patch, { signal });
