@@ -254,6 +254,8 @@ restore_database() {
   [ -e "$copy/node.db" ] || return 1
   systemctl stop "$daemon" || :
   cp -p "$copy/node.db" "$state/.node.db" && rm -f "$state"/node.db-* && mv "$state/.node.db" "$state/node.db" || return 1
+  # The release before may not keep this copy of the database's rows up to date.
+  rm -f "$state/spare/record.json"
   for file in "$copy"/node.db-*; do [ ! -e "$file" ] || cp -p "$file" "$state/" || return 1; done
 }
 

@@ -24,6 +24,8 @@ export interface ServerOptions {
   readonly progressIntervalMs: number;
   /** Applies to a new store only. Above 1 for data that is copied from another store. */
   readonly initialRevision: number;
+  /** Refuses to create a store, and to open one that has lost its latest commits. */
+  readonly mustExist: boolean;
   readonly keyLimits: KeyLimits;
   /** Stops the server when its standard input ends, so that it never outlives the process that started it. */
   readonly untilStdinEnds: boolean;
@@ -43,7 +45,9 @@ export function parseOptions(args: readonly string[]): ServerOptions {
   const { values } = parseFlags(() =>
     parseArgs({
       // parseArgs cannot parse a flag with an optional value.
-      args: args.map((arg) => (["--client-cert-auth", "--until-stdin-ends"].includes(arg) ? `${arg}=true` : arg)),
+      args: args.map((arg) =>
+        ["--client-cert-auth", "--must-exist", "--until-stdin-ends"].includes(arg) ? `${arg}=true` : arg,
+      ),
       options: {
         name: { ...text, default: "default" },
         "data-dir": text,
@@ -56,6 +60,7 @@ export function parseOptions(args: readonly string[]): ServerOptions {
         "quota-backend-bytes": { ...text, default: String(defaultQuotaBytes) },
         "watch-progress-notify-interval": { ...text, default: defaultProgressInterval },
         "initial-revision": { ...text, default: "1" },
+        "must-exist": { ...text, default: "false" },
         "client-keys": { ...text, multiple: true, default: [] },
         "until-stdin-ends": { ...text, default: "false" },
         "database-url-file": text,
@@ -78,6 +83,7 @@ export function parseOptions(args: readonly string[]): ServerOptions {
     quotaBytes: positive("quota-backend-bytes", values["quota-backend-bytes"]),
     progressIntervalMs: duration("watch-progress-notify-interval", values["watch-progress-notify-interval"]),
     initialRevision: positive("initial-revision", values["initial-revision"]),
+    mustExist: flag("must-exist", values["must-exist"]),
     keyLimits: new Map(values["client-keys"].map(parseKeyLimit)),
     untilStdinEnds: flag("until-stdin-ends", values["until-stdin-ends"]),
     databaseUrlFile: values["database-url-file"],

@@ -10,7 +10,7 @@ import { createLeases } from "./leases.ts";
 import { createMaintenance } from "./maintenance.ts";
 import { createQuota } from "./quota.ts";
 import { createReaders, type Readers } from "./readers.ts";
-import { prepareSchema, stateColumns, toState } from "./schema.ts";
+import { prepareSchema, requireStore, stateColumns, toState } from "./schema.ts";
 import { createSession, planOnce } from "./session.ts";
 import { createWriter } from "./writer.ts";
 
@@ -20,6 +20,7 @@ export interface PostgresOptions {
   /** Holds snapshot files while they are sent. */
   readonly dataDir: string;
   readonly initialRevision: number;
+  readonly mustExist?: boolean;
 }
 
 /** A store in a PostgreSQL database, which several servers can share. */
@@ -28,6 +29,7 @@ export async function createPostgresBackend(options: PostgresOptions, { log, bro
   const opening = await connect();
   let first: StoreState;
   try {
+    if (options.mustExist) await requireStore(opening);
     await prepareSchema(opening, options.initialRevision);
     first = toState((await opening.rows(`SELECT ${stateColumns} FROM state`))[0]);
   } finally {

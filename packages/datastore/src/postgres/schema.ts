@@ -1,4 +1,5 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { lostStore } from "../mvcc/lost-store.ts";
 import { newStoreState, type StoreState } from "../mvcc/store-state.ts";
 import { type Connection, refusal } from "./connection.ts";
 
@@ -53,6 +54,15 @@ const migrations: readonly string[] = [
 
 /** Prevents two servers from creating the tables at the same time. */
 const schemaLock = "SELECT pg_advisory_xact_lock(7205941, 1)";
+
+/** Throws for a database that was dropped and created again, or whose tables were emptied. */
+export async function requireStore(connection: Connection): Promise<void> {
+  const isTrue = async (query: string): Promise<boolean> => (await connection.rows(query, []))[0]?.[0] === true;
+  const hasStore =
+    (await isTrue("SELECT to_regclass('k8s_datastore.state') IS NOT NULL AS found")) &&
+    (await isTrue("SELECT EXISTS (SELECT FROM k8s_datastore.state) AS found"));
+  if (!hasStore) throw lostStore("the schema k8s_datastore of the PostgreSQL database is missing or empty");
+}
 
 /** Creates missing tables and runs missing migrations. */
 export async function prepareSchema(connection: Connection, initialRevision: number): Promise<void> {

@@ -1,6 +1,7 @@
 import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import Database from "better-sqlite3";
 import { newStoreState } from "../mvcc/store-state.ts";
+import { forgetLogSize, recordLogSize } from "./store-files.ts";
 
 /** Numbered by position, forward only. */
 const migrations: readonly string[] = [
@@ -58,15 +59,17 @@ export function openDatabases(file: string, initialRevision: number): Databases 
     // wal.ts syncs the log and runs the checkpoints.
     db.pragma("synchronous = NORMAL");
     db.pragma("wal_autocheckpoint = 0");
-    db.pragma("journal_size_limit = 33554432");
+    db.pragma(`journal_size_limit = ${maxLogBytes}`);
     migrate(db, file, initialRevision);
     if (!incremental) db.exec("VACUUM");
     reserveLog(db);
+    recordLogSize(file, maxLogBytes);
     db.pragma("cache_size = -8000");
     const reader = new Database(file, { readonly: true });
     // Small, because each commit invalidates this cache.
     reader.pragma("cache_size = -1000");
     const close = () => {
+      forgetLogSize(file);
       for (const each of [reader, db, lock]) each.close();
     };
     return { db, reader, close };
@@ -97,6 +100,7 @@ function openLock(file: string): Database.Database {
 
 /** The length that the log reaches between two checkpoints under load. */
 const logBytes = 10_000_000;
+const maxLogBytes = 32 * 1024 * 1024;
 
 /**
  * Extends the log to its full length with a large write that is rolled back. Commits that overwrite the log do not change the

@@ -1,9 +1,10 @@
-import { closeSync, fdatasync, fdatasyncSync, fsyncSync, openSync } from "node:fs";
+import { closeSync, fdatasync, fdatasyncSync, openSync } from "node:fs";
 import { dirname } from "node:path";
 import { performance } from "node:perf_hooks";
 import { promisify } from "node:util";
 import Database from "better-sqlite3";
 import type { Logger } from "pino";
+import { sync } from "./store-files.ts";
 
 /**
  * Makes SQLite's write-ahead log durable. SQLite itself does not sync the log at a commit (synchronous = NORMAL). The commit
@@ -42,7 +43,8 @@ const syncFile = promisify(fdatasync);
 export function openWal(db: Database.Database, logger: Logger): Wal {
   const log = openSync(`${db.name}-wal`, "r+");
   const file = openSync(db.name, "r+");
-  syncDirectory(dirname(db.name));
+  // Makes the names of new files durable.
+  sync(dirname(db.name));
   const measure = db.prepare("PRAGMA wal_checkpoint(NOOP)").raw();
   const guard = new Database(db.name, { readonly: true });
   const beginGuard = guard.prepare("BEGIN");
@@ -121,14 +123,4 @@ export function openWal(db: Database.Database, logger: Logger): Wal {
       closeSync(file);
     },
   };
-}
-
-/** Makes the names of new files durable. */
-function syncDirectory(path: string): void {
-  const directory = openSync(path, "r");
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
-  }
 }

@@ -1,11 +1,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { startEngine, temporaryFolder } from "../support/engine-process.ts";
 import { openWatchLog } from "./differential/watch-log.ts";
 import { repeat, repeatMs } from "./history/repeat.ts";
 import { expectSound } from "./history/sound.ts";
 import { bytes, defaults, type EtcdCalls } from "./support/etcd-calls.ts";
 import type { openConnection } from "./support/grpc-client.ts";
-import { type Postgres, startPostgres } from "./support/postgres.ts";
+import { databaseArgs, type Postgres, startPostgres } from "./support/postgres.ts";
 import { recordTwo, twoServers } from "./support/two-servers.ts";
 
 const everything = { ...defaults.watch, key: bytes("\0"), rangeEnd: bytes("\0"), prevKv: true };
@@ -15,6 +16,23 @@ beforeAll(async () => {
   postgres = await startPostgres();
 });
 afterAll(() => postgres?.[Symbol.asyncDispose]());
+
+test("a store that must exist is not created in an empty database", async () => {
+  await using folder = await temporaryFolder();
+  const url = await postgres.database();
+  const args = [
+    ...(await databaseArgs(folder.path, url)),
+    `--data-dir=${folder.path}`,
+    "--listen-client-urls=http://127.0.0.1:0",
+  ];
+  const start = async (...more: string[]) => (await startEngine([...args, ...more])).kill("SIGTERM");
+  const refusal = "the schema k8s_datastore of the PostgreSQL database is missing or empty";
+  await expect(start("--must-exist")).rejects.toThrow(refusal);
+  await start();
+  await start("--must-exist");
+  await postgres.run(url, "TRUNCATE k8s_datastore.state");
+  await expect(start("--must-exist")).rejects.toThrow(refusal);
+});
 
 describe("two servers on one database", () => {
   test("send the writes of both to each watch, once and in order, and leave no gap between revisions", async () => {

@@ -2,7 +2,7 @@ import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { Core } from "../core/core.ts";
 import type { Original } from "../core/node/context.ts";
 import type { NodeKey } from "../core/node/key.ts";
-import { createNodeKey, loadNodeKey } from "../core/node/key.ts";
+import { createNodeKey, loadNodeKey, readNodeKey } from "../core/node/key.ts";
 import { deleteClonedKeys } from "../core/node/machine-id.ts";
 import { findOriginal } from "../core/peers/find-original.ts";
 import { generateKey, privateKeyPem } from "../core/pki/keys.ts";
@@ -23,7 +23,9 @@ export async function detectClone(
   const { paths } = host;
   const isBound = identity.read() !== undefined || journal.unfinished().length > 0;
   if (await deleteClonedKeys(db, paths, isBound)) log.warn("This machine is a clone, making keys of its own");
-  const storedKey = await loadNodeKey(paths.nodeKey);
+  // A member that has lost its key runs with a temporary one, so that the status can name the file.
+  const found = identity.read() === undefined ? await loadNodeKey(paths.nodeKey) : await readNodeKey(paths.nodeKey);
+  const storedKey = found ?? createNodeKey(generateKey());
   let original =
     (identity.read() && originalOfLeave(journal)) ??
     (await findOriginal(identity.read(), { host, nodeKey: storedKey }, signal));
@@ -33,7 +35,7 @@ export async function detectClone(
     nodeKey,
     original: () => original,
     adopt: async () => {
-      if (original === undefined) return;
+      if (nodeKey === found) return;
       await writeFileAtomic({ path: paths.nodeKey, content: privateKeyPem(nodeKey.privateKey), mode: 0o600 });
       original = undefined;
     },

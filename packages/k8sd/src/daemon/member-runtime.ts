@@ -12,6 +12,7 @@ import { afterApiServer } from "../core/node/after-api-server.ts";
 import type { Connections } from "../core/node/connections.ts";
 import { createConnections } from "../core/node/connections.ts";
 import type { MemberRuntime } from "../core/node/context.ts";
+import { refuseLostData } from "../core/node/lost-data.ts";
 import type { LocalNode } from "../core/node/record.ts";
 import type { Controller } from "../core/operations/controller.ts";
 import { runController } from "../core/operations/controller.ts";
@@ -70,7 +71,7 @@ export function createMemberRuntime(core: Core, parts: MemberParts): RunningMemb
       const node = core.active()?.node;
       if (running !== undefined || node === undefined) return;
       const stop = new AbortController();
-      const connections = createConnections(node.spec, core.peers);
+      const connections = createConnections(node.spec, core.peers, () => refuseLostData(core.notices));
       const member = describeMember(node, connections, core.paths);
       const controllers = parts.subsystems.flatMap(({ memberControllers, log }) =>
         (memberControllers?.(member) ?? []).flatMap((controller) => (controller ? [{ controller, log }] : [])),

@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
-import { AppError } from "@k8sd/lib/app-error.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { systemClock } from "@k8sd/lib/clock.ts";
 import { ensureDirectory } from "@k8sd/lib/write-file.ts";
 import type { Logger } from "pino";
@@ -23,7 +23,6 @@ import { storedNode } from "../core/node/stored-node.ts";
 import { createAudit } from "../core/node-db/audit.ts";
 import { createIdentityStore } from "../core/node-db/identity.ts";
 import { createJournal } from "../core/node-db/journal.ts";
-import { openNodeDb } from "../core/node-db/node-db.ts";
 import { createRosterStore } from "../core/node-db/roster-store.ts";
 import { createFaultPoints } from "../core/operations/fault-points.ts";
 import { createRunner } from "../core/operations/runner.ts";
@@ -36,8 +35,10 @@ import { createRoster } from "../core/peers/roster.ts";
 import { createMemberMesh } from "../core/peers/run-mesh.ts";
 import { createSealFile } from "../core/secrets/seal.ts";
 import { version } from "../core/version.ts";
+import { forgetSpareKeys, repairKeys } from "../subsystems/repair/repair-keys.ts";
 import { detectClone } from "./detect-clone.ts";
 import type { RunningMember } from "./member-runtime.ts";
+import { findLostRecord, openNodeRecord } from "./open-node-record.ts";
 import type { DaemonOptions } from "./options.ts";
 
 export interface CoreDeps {
@@ -54,12 +55,19 @@ export interface CoreDeps {
 export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: AbortSignal): Promise<Core> {
   const local = await openLocalState(options, deps);
   const { db, host, identity, journal, paths } = local;
+  const lostRecord = identity.read() === undefined ? await findLostRecord(paths, journal) : undefined;
+  await repairKeys(local)
+    .reconcile(signal)
+    .catch((error: unknown) => {
+      deps.log.warn({ error: errorText(error) }, "Cannot check the keys of this node");
+    });
   const { nodeKey, original, adopt } = await detectClone(local, signal);
   const programVersions = createProgramVersions(host, { k8sd: version, kubernetes: options.kubernetes });
 
   const member = (): Self => {
     const found = identity.read();
     if (found !== undefined) return found;
+    if (lostRecord !== undefined) throw lostRecord;
     throw new AppError("not-initialised", "the node is not part of a cluster", { remedy: "Run 'k8s bootstrap'." });
   };
   const self = (): LocalNode => member().node;
@@ -85,6 +93,8 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
     isBusy: () => journal.unfinished().length > 0,
     databaseStatus: () => {
       if (!deps.isStarted()) return "Database is still starting";
+      // Clients would take the node for a new one, and advise a bootstrap. `member` tells them what is lost.
+      if (lostRecord !== undefined) return "Database is online";
       return identity.read() === undefined ? "Database is not yet initialized" : "Database is online";
     },
     versions: async (abort) => ({
@@ -106,6 +116,7 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
       forgetMesh(db);
       cluster.config.forget();
       await rm(paths.sharedImages, { recursive: true, force: true });
+      await forgetSpareKeys(paths);
       await adopt();
     },
   };
@@ -122,8 +133,8 @@ async function openLocalState(options: DaemonOptions, { log, stack, onShutdown }
   const { paths } = host;
   await ensureDirectory(paths.state, 0o711);
   const machine = await inspectMachine();
-  const db = openNodeDb(paths.nodeDb);
-  stack.defer(() => void db.close());
+  const notices = createNotices();
+  const db = await openNodeRecord(paths, { log, notices, stack, onLost: () => onShutdown("failure", paths.nodeDb) });
   const nodeForm = storedNode(nodeFacts({ host, machine }));
   const journal = createJournal(db, now);
   const identity = createIdentityStore<LocalNode>(db, nodeForm);
@@ -144,8 +155,8 @@ async function openLocalState(options: DaemonOptions, { log, stack, onShutdown }
       ...(options.faultDirectory === undefined ? {} : { boundary: createFaultPoints(options.faultDirectory) }),
     }),
     audit: createAudit(db, now),
-    notices: createNotices(),
-    seal: createSealFile(paths.sealKey),
+    notices,
+    seal: createSealFile(paths.sealKey, () => identity.read()?.node.role !== "control-plane"),
     log,
     now,
   };

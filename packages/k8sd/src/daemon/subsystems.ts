@@ -51,7 +51,6 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   add("images", createImages);
   add("features", createFeatures);
   add("ceph", createCeph);
-  add("repair", createRepair);
   add("stop-start", createStopStart);
   const auth = add("auth", createAuth).api;
   const configuration = add("configuration", createConfiguration).api;
@@ -61,6 +60,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   const recovery = add("recovery", createRecovery).api;
   add("address", createAddress, { recovery });
   add("backup", createBackup);
+  add("repair", createRepair);
   const status = add("status", createStatus, { network, datastore }).api;
   const upgrade = add("upgrade", createUpgrade, { status }).api;
   const operations = createOperationsApi(core, membership.join.cancel);

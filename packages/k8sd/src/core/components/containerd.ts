@@ -21,6 +21,7 @@ function render(node: NodeSpec) {
     delegates: true,
     // Containers keep running during a restart or refresh of containerd.
     kill: "process",
+    mounts: [containerd.rootDir],
     args: {
       "--address": containerd.socket,
       "--config": containerd.config,

@@ -49,6 +49,7 @@ function render(node: NodeSpec, alone?: LoopbackOnly) {
     description: "etcd, the datastore of the cluster",
     stopTimeoutSeconds: stopSeconds,
     first: true,
+    mounts: [etcdData(paths)],
     restartMarks: [replacementMarks(paths).etcdCa],
     settledArgs: ["--initial-cluster", "--initial-cluster-state"],
     args: {

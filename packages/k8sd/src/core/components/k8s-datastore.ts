@@ -28,6 +28,7 @@ function render(node: NodeSpec, initialRevision?: number) {
     name: "k8s-datastore",
     description: "Datastore of the cluster",
     first: true,
+    mounts: [paths.datastore],
     args: {
       "--cert-file": pki.etcdServer.crt,
       "--client-cert-auth": "true",

@@ -29,6 +29,7 @@ function render(node: NodeSpec) {
     first: true,
     // It reads the other CA certificates again when they change.
     restartMarks: [marks.serviceAccountKey, marks.ca, marks.etcdCa],
+    env: recordCheck(node),
     args: {
       "--advertise-address": address === undefined || isLoopback(address) ? undefined : address,
       "--allow-privileged": "true",
@@ -95,6 +96,19 @@ function datastoreArguments(node: NodeSpec): Readonly<Record<string, string | un
     "--etcd-cafile": pki.etcdCa.crt,
     "--etcd-certfile": pki.apiserverEtcdClient.crt,
     "--etcd-keyfile": pki.apiserverEtcdClient.key,
+  };
+}
+
+/** With these variables, `run-service` starts kube-apiserver only when an external etcd has the cluster's record. */
+function recordCheck(node: NodeSpec): Readonly<Record<string, string>> {
+  if (node.datastore.engine !== "external") return {};
+  const args = datastoreArguments(node);
+  const [ca, cert, key] = [args["--etcd-cafile"], args["--etcd-certfile"], args["--etcd-keyfile"]];
+  return {
+    K8SD_CLUSTER_RECORD: "k8sd/cluster",
+    ETCDCTL_ENDPOINTS: node.datastore.endpoints.join(","),
+    ...(ca && { ETCDCTL_CACERT: ca }),
+    ...(cert && key && { ETCDCTL_CERT: cert, ETCDCTL_KEY: key }),
   };
 }
 

@@ -22,6 +22,7 @@ function render(node: NodeSpec) {
     after: ["containerd", "kube-apiserver", "k8s-apiserver-proxy"],
     delegates: true,
     kill: "process",
+    mounts: [paths.kubeletRoot],
     args: {
       "--cert-dir": join(paths.kubeletRoot, "pki"),
       "--cloud-provider": node.kubelet.cloudProvider,

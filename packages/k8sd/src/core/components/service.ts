@@ -18,6 +18,7 @@ export interface ServiceOptions {
   readonly stopTimeoutSeconds?: number;
   /** True when the other services of the node wait for this one. */
   readonly first?: boolean;
+  readonly mounts?: readonly string[];
   readonly files?: readonly TextFileSpec[];
   readonly formerPaths?: Readonly<Record<string, string>>;
   readonly includes?: readonly string[];
@@ -43,6 +44,7 @@ export function componentService(node: NodeSpec, options: ServiceOptions): Servi
     kill: options.kill ?? "group",
     stopTimeoutSeconds: options.stopTimeoutSeconds ?? 30,
     ...(options.first === true ? { cpuWeight: firstWeight } : {}),
+    ...(options.mounts === undefined ? {} : { mounts: options.mounts }),
     files: options.files ?? [],
     ...(options.formerPaths === undefined ? {} : { formerPaths: options.formerPaths }),
     ...(options.includes === undefined ? {} : { includes: options.includes }),

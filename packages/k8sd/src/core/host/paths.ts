@@ -47,6 +47,8 @@ export function createPaths(options: PathsOptions) {
     state,
     controlSocket: join(state, "control.socket"),
     nodeDb: join(state, "node.db"),
+    /** Second copies of what the node cannot get from anywhere else. */
+    spare: join(state, "spare"),
     /** The node's identity: generated once and kept as long as the state. */
     nodeKey: join(state, "node.key"),
     clusterCert: join(state, "cluster.crt"),
@@ -82,6 +84,8 @@ export function createPaths(options: PathsOptions) {
     /** Written by `run-service`: the settings that each service was started with. */
     startedArgs: join(lock, "started-args"),
     lock,
+    /** While it exists, `run-service` lets a datastore start without data. */
+    newDatastoreMark: join(lock, "new-datastore"),
     workerMark: join(lock, "worker"),
     nodeToken: join(snapCommon, "node-token"),
     rawfileStorage: join(snapCommon, "rawfile-storage"),

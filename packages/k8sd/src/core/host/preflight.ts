@@ -70,7 +70,7 @@ async function checkAll(
 }
 
 async function checkEmpty(path: string, owned: (path: string) => boolean): Promise<Conflict | undefined> {
-  const remedy = `Move ${path} away or delete it if nothing needs it; k8s never deletes files that it did not create.`;
+  const remedy = `Move ${path} to another place; k8s never deletes files that it did not create.`;
   try {
     const foreign = (await contentOf(path)).filter((name) => !owned(join(path, name)));
     if (foreign.length === 0) return undefined;

@@ -122,7 +122,7 @@ export function createLedger(datastore: Datastore): Ledger {
         `cannot record the cluster: the datastore contains another one, ${existing?.value.id ?? "unknown"}`,
         {
           field: "datastore-servers",
-          remedy: "Use an empty datastore, or delete all keys below k8sd/ and /registry if nothing needs them.",
+          remedy: "Use an empty datastore, or join that cluster.",
         },
       );
     },

@@ -80,7 +80,8 @@ function refuseOnWorker({ role }: NodeSpec, what: string): void {
   });
 }
 
-export function createConnections(spec: NodeSpec, peers: Peers): Connections {
+/** @param check throws while the datastore must not be used */
+export function createConnections(spec: NodeSpec, peers: Peers, check?: () => void): Connections {
   let datastore: Promise<Datastore> | undefined;
   let kube: Promise<KubeClient> | undefined;
   const former = new Set<() => Promise<void>>();
@@ -95,7 +96,8 @@ export function createConnections(spec: NodeSpec, peers: Peers): Connections {
     if (client.status === "fulfilled") client.value?.[Symbol.dispose]();
   }
   return {
-    datastore: () => {
+    datastore: async () => {
+      check?.();
       datastore ??= once(connectDatastore(spec, peers), () => {
         datastore = undefined;
       });

@@ -67,8 +67,7 @@ export function foreignFiles(paths: readonly string[]): readonly Conflict[] {
   return [
     {
       message: `these files exist already and are not of k8sd: ${shown}`,
-      remedy:
-        "Move these files away or delete them if nothing needs them; k8s never deletes files that it did not create.",
+      remedy: "Move these files to another place; k8s never deletes files that it did not create.",
     },
   ];
 }

@@ -1,6 +1,5 @@
 import type { KeyObject } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { isMissingFile } from "@k8sd/lib/app-error.ts";
+import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { meshKey } from "../mesh/peer-id.ts";
 import { certifyKey } from "../pki/certificate.ts";
@@ -55,14 +54,17 @@ export function nodeIdOf(fingerprint: string): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }
 
+/** Returns undefined when the file is missing, or a power cut has left no key in it. */
+export async function readNodeKey(file: string): Promise<NodeKey | undefined> {
+  const text = await readTextOrEmpty(file);
+  return text.includes("-----END") ? createNodeKey(readPrivateKey(text, file)) : undefined;
+}
+
 /** Reads this node's key, or creates it. The key survives failed joins, so that a repeated join is the same node. */
 export async function loadNodeKey(file: string): Promise<NodeKey> {
-  try {
-    return createNodeKey(readPrivateKey(await readFile(file, "utf8"), file));
-  } catch (error) {
-    if (!isMissingFile(error)) throw error;
-    const key = generateKey();
-    await writeFileAtomic({ path: file, content: privateKeyPem(key), mode: 0o600 });
-    return createNodeKey(key);
-  }
+  const known = await readNodeKey(file);
+  if (known !== undefined) return known;
+  const key = generateKey();
+  await writeFileAtomic({ path: file, content: privateKeyPem(key), mode: 0o600 });
+  return createNodeKey(key);
 }

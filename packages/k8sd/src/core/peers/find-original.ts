@@ -59,8 +59,8 @@ async function answers(self: Self, { host, nodeKey }: FindOriginalDeps, signal: 
   const isWorker = role === "worker";
   // Only this node has its server certificate. Control planes share theirs.
   const certificate = await readTextIfThere(isWorker ? serverCert : clusterCert);
-  // An interrupted leave has deleted it.
-  if (certificate === undefined) return false;
+  // An interrupted leave has deleted it, or a power cut has emptied it.
+  if (!certificate) return false;
   const client = createPeerClient({
     addresses: [k8sdAddress],
     fingerprint: fingerprint(certificate),

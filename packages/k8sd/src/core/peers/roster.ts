@@ -95,6 +95,9 @@ export function createRoster(ownKey: string, store: RosterStore<KnownMember>, no
           const what = `it is in epoch ${epoch}, and this node is still in epoch ${own}`;
           throw new AppError("unavailable", `cannot follow the ledger: ${what}`);
         }
+        if (change.kind === "snapshot" && change.cluster === undefined) {
+          throw new AppError("unavailable", "cannot follow the ledger: the datastore has no record of the cluster");
+        }
         if (change.kind === "snapshot") known.clear();
         config = change.config ?? config;
         for (const member of change.members) {

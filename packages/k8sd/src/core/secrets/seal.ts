@@ -85,8 +85,11 @@ function firstThatWorks(first: (() => Buffer) | undefined, others: readonly (() 
   }
 }
 
-/** Reads the seal keys at each call, because a join replaces them. Creates a key when there is none. */
-export function createSealFile(path: string): () => Promise<Seal> {
+/**
+ * Reads the seal keys at each call, because a join replaces them. Creates a key when there is none.
+ * @param mayCreate false while the node has secrets that a new key would not open
+ */
+export function createSealFile(path: string, mayCreate: () => boolean = () => true): () => Promise<Seal> {
   let making: Promise<Seal> | undefined;
   const read = async (): Promise<Seal> => createSeal(await readFile(path));
   const orMissing = (error: unknown): undefined => {
@@ -106,6 +109,7 @@ export function createSealFile(path: string): () => Promise<Seal> {
   return async () => {
     const known = await read().catch(orMissing);
     if (known !== undefined) return known;
+    if (!mayCreate()) throw new AppError("unavailable", `cannot use the seal keys: ${path} is missing`);
     making ??= make().finally(() => {
       making = undefined;
     });

@@ -5,7 +5,7 @@ import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { createSnapshotKey, keyIdOf, lockOf } from "./format/key.ts";
 
 /** `k8s snapshot restore` looks for this name too. */
-const localKeyPath = (directory: string): string => join(directory, "local.key");
+export const localKeyPath = (directory: string): string => join(directory, "local.key");
 
 /**
  * Returns the lock of the directory's own key, and creates the key at the first call. It is beside the snapshots, so that whatever

@@ -20,7 +20,7 @@ export type FindDataLoss = (signal: AbortSignal) => Promise<string | undefined>;
 /** etcd has read its data and heard from its leader by then. */
 const settledMs = 30_000;
 /** A crash may print the stacks of all goroutines. */
-const logLines = 5_000;
+export const crashLogLines = 5_000;
 
 export function createDataLossCheck({ paths, services, ageOf }: DataLossDeps): FindDataLoss {
   const data = etcdData(paths);
@@ -40,7 +40,7 @@ export function createDataLossCheck({ paths, services, ageOf }: DataLossDeps): F
     if (!hasLog) return `etcd's data in ${data} is missing or unreadable`;
     ({ pid } = await services.status(etcd.name, signal));
     if (await isSettled()) return undefined;
-    const crash = findDataCrash(await services.logs(etcd.name, logLines, signal));
+    const crash = findDataCrash(await services.logs(etcd.name, crashLogLines, signal));
     return crash === undefined ? undefined : `etcd cannot start with its data in ${data} (${crash})`;
   };
 }

@@ -14,6 +14,8 @@ export interface ServiceSpec extends ServiceFilesSpec {
   /** "process": children such as running containers outlive a restart of the program. */
   readonly kill: "group" | "process";
   readonly stopTimeoutSeconds: number;
+  /** Directories with its data, whose disks have to be mounted first. */
+  readonly mounts?: readonly string[];
   /** Its share of the processor beside other services, which have 100. */
   readonly cpuWeight?: number;
 }

@@ -24,8 +24,7 @@ export function renderUnit(spec: ServiceSpec, options: UnitOptions): string {
     "[Unit]",
     `Description=${oneLine(spec.description)}`,
     `After=${["network.target", ...spec.after.map(unitName)].join(" ")}`,
-    // Without its disk, a datastore would start empty.
-    `RequiresMountsFor=${[paths.snap, paths.snapCommon].map(quotePath).join(" ")}`,
+    `RequiresMountsFor=${[paths.snap, paths.snapCommon, ...(spec.mounts ?? [])].map(quotePath).join(" ")}`,
     // No start limit, so that a node recovers after a long outage of its datastore.
     "StartLimitIntervalSec=0",
     "",

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { createLedger } from "../../../core/ledger/ledger.ts";
 import { isTaken } from "../../../core/ledger/lock.ts";
 import { createRefusedConfig, type RefusedConfig } from "../../../core/ledger/refused-config.ts";
 import type { KnownConfig } from "../../../core/node/cluster-config.ts";
@@ -83,12 +84,19 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     await installCniPlugins({ from: join(paths.bin, "cni"), to: paths.cniBin, foreign }, signal);
   }
 
+  /** kubelet deletes its Pods when kube-apiserver serves an empty datastore. */
+  async function hasClusterData({ clusterId }: LocalNode, signal: AbortSignal): Promise<boolean> {
+    const read = async () => createLedger(await deps.connections().datastore()).cluster(signal);
+    return (await read().catch(() => undefined))?.id === clusterId;
+  }
+
   async function keepRunning(node: LocalNode, signal: AbortSignal): Promise<void> {
     const names = runningComponents(node).map(({ name }) => name);
     const statuses = await services.statuses(names, signal);
     for (const [index, service] of names.entries()) {
       const state = statuses[index]?.state;
       if (state === "running" || state === "starting") continue;
+      if (service === "kube-apiserver" && !(await hasClusterData(node, signal))) continue;
       // An operation that began meanwhile may have stopped it.
       if (deps.active() === undefined || deps.journal.unfinished().length > 0) return;
       log.warn({ service, state }, "Starting a service that does not run");

@@ -13,6 +13,8 @@ const backupPrefix = "before-epoch-";
 export async function setAside(data: string, backup: string): Promise<void> {
   if (await exists(backup)) return;
   await mkdir(dirname(backup), { recursive: true, mode: 0o700 });
+  // Data that was lost leaves an empty backup, to which an undo returns.
+  await mkdir(data, { recursive: true, mode: 0o700 });
   if (dirname(backup) !== data) return rename(data, backup);
   const unfinished = unfinishedOf(backup);
   await mkdir(unfinished, { recursive: true, mode: 0o700 });

@@ -10,6 +10,7 @@ import { dropDatabase, newDatabaseProblems } from "../../../core/datastore/exter
 import type { Host } from "../../../core/host/host.ts";
 import { conflictsError } from "../../../core/host/preflight.ts";
 import { removeTree } from "../../../core/host/remove-tree.ts";
+import { allowNewDatastore, forbidNewDatastore } from "../../../core/node/allow-new-datastore.ts";
 import { etcdSpec, ownPeerUrl } from "../../../core/node/datastore-spec.ts";
 import { runComponent } from "../../../core/node/run-component.ts";
 import { dataIn } from "./back-up-replaced-data.ts";
@@ -65,7 +66,12 @@ export async function makeEtcdData(
     ...spec,
     datastore: { ...datastore, initialCluster: { ...datastore.initialCluster, state: "new" } },
   };
-  await runComponent(component, founding, services, signal);
+  await allowNewDatastore(paths);
+  try {
+    await runComponent(component, founding, services, signal);
+  } finally {
+    await forbidNewDatastore(paths);
+  }
   await services.stop(component.name, signal);
   await restoreEtcd(host.run, {
     bin: paths.bin,
@@ -127,7 +133,7 @@ export async function refuseData(
   // k8s-datastore over a database leaves an empty directory.
   if ((await dataIn(path)).length > 0) {
     throw new AppError("conflict", `cannot migrate the datastore: ${path} already exists`, {
-      remedy: `Move ${path} away or delete it if nothing needs it.`,
+      remedy: `Move ${path} to another place.`,
     });
   }
 }

@@ -8,6 +8,7 @@ import { conflictsError } from "../../../core/host/preflight.ts";
 import { removeTuning, tuneSystem } from "../../../core/host/sysctl.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
 import { defaultSnapshotSchedule } from "../../../core/ledger/snapshot-schedule.ts";
+import { allowNewDatastore, forbidNewDatastore } from "../../../core/node/allow-new-datastore.ts";
 import { awaitService } from "../../../core/node/await-service.ts";
 import type { MemberRuntime, NodeContext } from "../../../core/node/context.ts";
 import { createDirectories, createFiles, removeDirectories, removeFiles } from "../../../core/node/create-files.ts";
@@ -33,6 +34,11 @@ export interface BootstrapDeps
 
 function componentsOf(context: StepContext<LocalNode>, names: readonly string[]): readonly ComponentSpec[] {
   return enabledComponents(context.input.spec).filter((component) => names.includes(component.name));
+}
+
+/** A node that joins finds the cluster's data. */
+function createsDatastore({ spec, via }: LocalNode, services: readonly string[]): boolean {
+  return via === undefined && services.some((name) => name === datastoreService(spec));
 }
 
 export function createBootstrapExecutors(deps: BootstrapDeps): Executors<BootstrapStep, LocalNode, BootstrapSecret> {
@@ -119,12 +125,14 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
 
     "start-services": {
       run: async (step, context) => {
+        if (createsDatastore(context.input, step.args.services)) await allowNewDatastore(paths);
         for (const [index, name] of step.args.services.entries()) {
           await services.start(name, context.signal);
           context.progress({ done: index + 1, of: step.args.services.length, note: name });
         }
       },
       undo: async (step, context) => {
+        await forbidNewDatastore(paths);
         for (const name of step.args.services.toReversed()) {
           await services.stop(name, context.signal);
           await cleanAfter(name, withPathsOf(context.input, host), context.signal);
@@ -142,6 +150,7 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
             context.progress({ done, of: step.args.services.length, note: component.name });
           }),
         );
+        await forbidNewDatastore(paths);
       },
     },
 

@@ -103,9 +103,15 @@ export function createTokenService(deps: TokenServiceDeps): TokenService {
   return {
     create: async (order, caller, signal) => {
       if (order.name !== "") await refuseTakenName(order.name, signal);
+      const addresses = await joinAddresses(signal);
+      if (addresses.length === 0) {
+        throw new AppError("unavailable", "cannot create a join token: the datastore has no record of the cluster", {
+          remedy: "Run 'k8s status' to see what is missing.",
+        });
+      }
       await sweep(signal);
       const { secret } = await (await tokens()).create(order, caller, signal);
-      const [certificate, addresses] = await Promise.all([readFile(deps.clusterCert, "utf8"), joinAddresses(signal)]);
+      const certificate = await readFile(deps.clusterCert, "utf8");
       return encodeJoinToken({ role: order.role, secret, fingerprint: fingerprint(certificate), addresses });
     },
     list: async (signal) => {

@@ -16,6 +16,7 @@ const spec: ServiceSpec = {
   args: { "--config": "/etc/containerd/config.toml" },
   env: { A: "b" },
   files: [],
+  mounts: ["/var/lib/containerd"],
   after: ["etcd"],
   notifies: true,
   delegates: true,
@@ -30,7 +31,7 @@ test("renders the complete unit of a service that notifies and delegates", () =>
 [Unit]
 Description=Container runtime
 After=network.target k8s-etcd.service
-RequiresMountsFor=/snap/k8s/current /var/snap/k8s/common
+RequiresMountsFor=/snap/k8s/current /var/snap/k8s/common /var/lib/containerd
 StartLimitIntervalSec=0
 
 [Service]
@@ -73,7 +74,7 @@ test("escapes specifiers and variables of systemd", () => {
   expect(unit).toContain(`\nExecStart="/a b/run" containerd "/$$HOME/%%n"\n`);
   expect(unit).toContain(`\nEnvironment="SNAP=/100%%/\\"x\\""\nEnvironment="SNAP_COMMON=/c\\\\d"\n`);
   expect(unit).toContain("\nDescription=one two\n");
-  expect(unit).toContain('\nRequiresMountsFor="/100%%/\\"x\\"" "/c\\\\d"\n');
+  expect(unit).toContain('\nRequiresMountsFor="/100%%/\\"x\\"" "/c\\\\d" /var/lib/containerd\n');
 });
 
 describe("unitStatus", () => {
