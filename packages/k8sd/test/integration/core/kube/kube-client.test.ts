@@ -104,7 +104,8 @@ describe("KubeClient", () => {
     await transport.text(call);
     api.interpose((answer) => void answer.write("first\n"));
     const lines = transport.lines({ ...call, deadlineMs: 1_000 });
-    await expect(Array.fromAsync(lines)).rejects.toMatchObject({ kind: "unavailable" });
+    expect((await lines.next()).value).toBe("first");
+    await expect(lines.next()).rejects.toMatchObject({ kind: "unavailable" });
     api.interpose(undefined);
     await transport.text(call);
     expect(api.users).toHaveLength(3);
