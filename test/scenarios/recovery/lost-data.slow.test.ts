@@ -73,6 +73,12 @@ describe.skipIf(reason !== undefined)("an etcd member that lost its data", () =>
     expect(refused.stderr).toContain("etcd cannot start with its data");
     expect((await k8s(n2, ["recover"])).stderr).toContain("Add --yes");
     expect(await backups(n3)).toEqual(before);
+    // An empty member must not complete the quorum: n1 may have writes that n2 lacks.
+    await damage(n3, "mv data /root/second");
+    await expect
+      .poll(() => statusText(n3).catch(String), patience)
+      .toContain("is missing or unreadable. This node joins");
+    await expect(read(n2, "before")).rejects.toThrow();
     await n1.boot();
     await expect.poll(() => read(n2, "before").catch(String), patience).toBe("kept");
     await rejoins(n3, id);

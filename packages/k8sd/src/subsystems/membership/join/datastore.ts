@@ -10,6 +10,7 @@ import { createEtcdMembers } from "../../../core/datastore/etcd/members.ts";
 import { removeTree } from "../../../core/host/remove-tree.ts";
 import type { ServiceManager } from "../../../core/host/services/service-manager.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
+import { allowNewDatastore, forbidNewDatastore } from "../../../core/node/allow-new-datastore.ts";
 import { clientTls } from "../../../core/node/connections.ts";
 import { type EtcdSpec, etcdSpec, k8sdPortOf, ownPeerUrl } from "../../../core/node/datastore-spec.ts";
 import type { StepContext } from "../../../core/operations/plan.ts";
@@ -48,7 +49,12 @@ export async function joinDatastore(spec: NodeSpec, context: StepContext, deps: 
     timeoutMs: queueMs,
     onProgress,
   });
-  await firstStart(spec, context, { services: deps.services, members, id: learner.id });
+  await allowNewDatastore(spec.paths);
+  try {
+    await firstStart(spec, context, { services: deps.services, members, id: learner.id });
+  } finally {
+    await forbidNewDatastore(spec.paths);
+  }
   await members.awaitCaughtUp(learner.id, { signal, timeoutMs: catchUpMs, onProgress });
   await members.promote(learner.id, { signal, onProgress });
 }

@@ -33,13 +33,13 @@ describe("run-service", () => {
     expect(await run("k8s-datastore", "--name=a")).toBe("runs --name=a");
   });
 
-  test("lets etcd found a cluster only for an operation", async () => {
+  test("lets etcd start without data only for an operation", async () => {
     const data = `--data-dir=${base}/data`;
     expect(await run("etcd")).toContain("has no --data-dir");
     expect(await run("etcd", data, "--initial-cluster-state=new")).toBe(
       `cannot run etcd: its WAL in ${base}/data/member/wal is missing`,
     );
-    expect(await run("etcd", data, "--initial-cluster-state=existing")).toMatch(/^runs/);
+    expect(await run("etcd", data, "--initial-cluster-state=existing")).toContain("is missing");
     await write("data/member/wal/0-0.wal", "entries");
     expect(await run("etcd", data)).toMatch(/^runs/);
     expect(await run("etcd", data, `--wal-dir=${base}/disk`)).toContain(`${base}/disk is missing`);
