@@ -48,6 +48,13 @@ describe.skipIf(reason !== undefined)("the status of a cluster that responds but
     await expect.poll(async () => ["", ended].includes(await holder()), soon).toBe(false);
   });
 
+  test("notes a component that runs for a while between its crashes", async () => {
+    await worker.run("sh", "-c", "for i in 1 2 3; do systemctl kill --signal=KILL k8s-kube-proxy; sleep 6; done");
+    await expect
+      .poll(() => statusText(worker), soon)
+      .toMatch(/^cluster status: +ready\n.*ServicesStable: kube-proxy is running, but crashed 3 times/s);
+  });
+
   test("warns of a nearly full quota, names a full one, and its command raises it", async () => {
     const args = "/var/snap/k8s/common/args/k8s-datastore";
     await host.run("sh", "-c", `echo --quota-backend-bytes=16777216 >> ${args}; systemctl restart k8s-k8s-datastore`);

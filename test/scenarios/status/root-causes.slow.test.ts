@@ -109,4 +109,28 @@ describe.skipIf(reason !== undefined)("the status of three control planes and a 
     await becomesReady(n3);
     await availability("yes");
   });
+
+  test("names a full etcd, and its command raises the quota", async () => {
+    const controlPlanes = hosts.slice(0, 3);
+    const [first] = controlPlanes;
+    if (first === undefined) throw new Error("the cluster does not exist");
+    const inTurn = async (change: (host: Host) => Promise<unknown>): Promise<void> => {
+      for (const host of controlPlanes) {
+        await change(host);
+        await expect.poll(() => statusText(first), soon).toMatch(/^high availability: +yes$/m);
+      }
+    };
+    const lower = "echo --quota-backend-bytes=8388608 >> /var/snap/k8s/common/args/etcd; systemctl restart k8s-etcd";
+    await inTurn((host) => host.run("sh", "-c", lower));
+    const pki = "/etc/kubernetes/pki";
+    const etcdctl = `/snap/k8s/current/bin/etcdctl --endpoints https://127.0.0.1:2379 --cacert ${pki}/etcd/ca.crt --cert ${pki}/apiserver-etcd-client.crt --key ${pki}/apiserver-etcd-client.key`;
+    const put = `head -c 250000 /dev/urandom | ${etcdctl} put /registry/secrets/ci/s$i`;
+    await first.run("sh", "-c", `for i in $(seq 80); do ${put} || break; sleep 0.2; done`);
+    const message = await onlyReason(
+      first,
+      /is full \(.* of 8\.0 MiB, mostly secrets in ci\).* each control plane in turn/,
+    );
+    await inTurn((host) => followAdvice(host, message));
+    await becomesReady(first);
+  });
 });

@@ -27,7 +27,9 @@ export async function quotaNotice(usage: Usage, deps: QuotaDeps): Promise<Notice
   const isOurs = ["sqlite", "etcd"].includes(deps.spec.datastore.engine);
   const size = quota === 0 ? formatBytes(inUse) : `${formatBytes(inUse)} of ${formatBytes(quota)}`;
   if (isOurs && isFull && inUse < resumes * quota) {
-    const message = `the datastore reached its quota and has room again (${size}). k8sd defragments it and resumes writes within a minute`;
+    // These are the sizes of one member.
+    const others = deps.spec.datastore.engine === "etcd" ? ". A raised quota must be set on each control plane" : "";
+    const message = `the datastore reached its quota and has room again (${size}). k8sd defragments it and resumes writes within a minute${others}`;
     return { reason: "QuotaFull", message, rootCause: true };
   }
   const consumer = await deps.consumer();

@@ -32,6 +32,7 @@ describe("quotaNotice", () => {
 
   test("asks for nothing more when there is room again", async () => {
     expect((await noticeOf(5, alarm))?.message).toMatch(/has room again .* resumes writes within a minute$/);
+    expect((await noticeOf(5, alarm, "etcd"))?.message).toMatch(/must be set on each control plane$/);
   });
 
   test("leaves the maintenance of an external etcd to its owner", async () => {
