@@ -11,7 +11,12 @@ export interface CallOptions {
   readonly deadlineMs?: number;
 }
 
-export interface ListOptions extends CallOptions {
+interface ReadOptions extends CallOptions {
+  /** Leaves out all fields but `metadata`. */
+  readonly onlyMetadata?: boolean;
+}
+
+export interface ListOptions extends ReadOptions {
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
@@ -44,7 +49,7 @@ export interface NamedRef {
 
 /** A client for the Kubernetes API. Errors are AppErrors with the API's reason in `details.reason`. */
 export interface KubeClient extends Disposable {
-  get<T extends KubeObject>(resource: Resource<T>, ref: NamedRef, options: CallOptions): Promise<T>;
+  get<T extends KubeObject>(resource: Resource<T>, ref: NamedRef, options: ReadOptions): Promise<T>;
   list<T extends KubeObject>(resource: Resource<T>, options: ListOptions): Promise<KubeList<T>>;
   /**
    * Yields each change since a version of the list, until the API server ends the stream after a minute. An error of kind "conflict"
@@ -84,6 +89,9 @@ const defaultDeadlineMs = 10_000;
 /** Short, so that a client notices soon when the connection has died silently. */
 const watchSeconds = 60;
 
+const accepted = ({ onlyMetadata }: ReadOptions, as: string): Pick<ApiRequest, "accept"> =>
+  onlyMetadata ? { accept: `application/json;as=${as};g=meta.k8s.io;v=v1` } : {};
+
 /** @param kubeconfig its content, or its text with embedded certificates */
 export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeClient {
   const transport = createTransport(typeof kubeconfig === "string" ? parseKubeconfig(kubeconfig) : kubeconfig);
@@ -106,7 +114,10 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
       const found = await json<{
         items?: T[] | null;
         metadata?: { resourceVersion?: string; continue?: string };
-      }>({ what: `list ${resource.plural}`, method: "GET", path }, options);
+      }>(
+        { what: `list ${resource.plural}`, method: "GET", path, ...accepted(options, "PartialObjectMetadataList") },
+        options,
+      );
       for (const item of found.items ?? []) items.push(item);
       const { resourceVersion = "", continue: rest = "" } = found.metadata ?? {};
       if (rest === "") return { items, resourceVersion };
@@ -133,7 +144,15 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
     list,
     watch,
     get: (resource, ref, options) =>
-      json({ what: `read ${title(resource, ref)}`, method: "GET", path: resourcePath(resource, ref) }, options),
+      json(
+        {
+          what: `read ${title(resource, ref)}`,
+          method: "GET",
+          path: resourcePath(resource, ref),
+          ...accepted(options, "PartialObjectMetadata"),
+        },
+        options,
+      ),
     create: (resource, object, options) => {
       const { name, namespace } = object.metadata ?? {};
       const what = `create ${title(resource, { name: name ?? "", ...definedNamespace(namespace) })}`;

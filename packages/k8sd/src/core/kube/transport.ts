@@ -9,6 +9,8 @@ import type { KubeconfigContent } from "./kubeconfig.ts";
 export interface ApiRequest {
   /** Completes "cannot …" in errors: "read Node n1". */
   readonly what: string;
+  /** Default: JSON. */
+  readonly accept?: string;
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Absolute, including the query. */
   readonly path: string;
@@ -50,7 +52,7 @@ export function createTransport(config: KubeconfigContent): Transport {
         method: call.method,
         signal,
         headers: {
-          accept: "application/json",
+          accept: call.accept ?? "application/json",
           ...(body === undefined ? {} : { "content-type": call.contentType ?? "application/json" }),
           ...(body === undefined ? {} : { "content-length": Buffer.byteLength(body) }),
         },

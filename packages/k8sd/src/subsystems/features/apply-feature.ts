@@ -12,7 +12,7 @@ import { refuseConflicts } from "./refuse-conflicts.ts";
 export interface ApplyDeps {
   readonly kube: KubeClient;
   readonly records: FeatureRecords;
-  /** Type definitions that were compared already. They are large and nobody edits them, so once is enough. */
+  /** CRDs that were compared already. They are large, so the caller clears this set only when one has changed. */
   readonly compared: Set<string>;
 }
 

@@ -3,7 +3,8 @@ import { sleep } from "@k8sd/lib/wait.ts";
 import { resourceOf } from "../../core/kube/kinds.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { type CustomResourceDefinition, type KubeObject, pods, type Resource } from "../../core/kube/resources.ts";
-import { isOurs, readObject } from "./common/compare-object.ts";
+import { readObject } from "./common/compare-object.ts";
+import { isOurs } from "./common/ownership.ts";
 import type { ObjectId } from "./common/records.ts";
 
 /** How long to wait for the end of an object before those that it may need are deleted too. */
@@ -11,8 +12,8 @@ const goneMs = 10_000;
 const lookMs = 250;
 
 /**
- * Deletes an object that k8sd has created. A Namespace with Pods, volumes, Services or settings of MetalLB stays, and so does
- * a type with objects.
+ * Deletes an object that k8sd has created and no other tool has taken over. A Namespace with Pods, volumes, Services or settings
+ * of MetalLB stays, and so does a CRD with objects.
  * @returns false when it still exists
  */
 export async function deleteObject(id: ObjectId, kube: KubeClient, signal: AbortSignal): Promise<boolean> {

@@ -7,8 +7,8 @@ import {
   nodes,
   storageClasses,
 } from "../../core/kube/resources.ts";
-import { isOurs } from "./common/compare-object.ts";
 import type { FeatureFacts } from "./common/feature.ts";
+import { isOurs } from "./common/ownership.ts";
 import { hasGateways } from "./gateway/has-gateways.ts";
 
 /** Reads from the cluster what the features' objects depend on besides the configuration. */

@@ -17,6 +17,7 @@ import { applyFeature, readTypes } from "./apply-feature.ts";
 import { marked } from "./common/compare-object.ts";
 import type { Feature, Observation } from "./common/feature.ts";
 import { createFeatureRecords, type FeatureRecords, type FeatureState } from "./common/records.ts";
+import { readCrdOwners } from "./crd-owners.ts";
 import { readFacts } from "./read-facts.ts";
 
 export interface FeaturesDeps {
@@ -101,6 +102,18 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
   let types: readonly Manifest[] | undefined;
   let digests: ImageDigests | undefined;
   const compared = new Set<string>();
+  let comparedVersion: string | undefined;
+
+  /** @returns the other tools whose CRDs the feature uses */
+  async function followCrds(crds: readonly Manifest[], kube: KubeClient, signal: AbortSignal) {
+    const { version, others } = await readCrdOwners(feature.name, crds, kube, signal);
+    if (version !== comparedVersion) {
+      compared.clear();
+      if (others.length > 0) deps.log.info({ feature: feature.name, owners: others }, "Leaving CRDs to other tools");
+    }
+    comparedVersion = version;
+    return others;
+  }
 
   /** @returns true when there is nothing to wait for */
   async function keep(records: FeatureRecords, signal: AbortSignal): Promise<boolean> {
@@ -119,6 +132,8 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
     types ??= (await readTypes(deps.manifests, feature.typeDefinitions ?? [])).map(markedFor(feature));
     digests ??= await readImageDigests(deps.manifests);
     const wanted = [...types, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
+    const others = await followCrds(types, kube, signal);
+    if (others.length > 0) await feature.refuseCrds?.(kube, signal);
     await feature.refuse?.(kube, signal);
     const gone = await applyFeature(feature.name, wanted, { kube, records, compared }, signal);
     const observation = await feature.observe(facts, kube, withDeadline(signal, observeMs));
@@ -126,7 +141,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
       // After an upgrade. Until now, Pods used the name servers of their machines.
       await createLedger(await deps.datastore()).changeConfig({ id: randomUUID(), next: withDnsAddress }, signal);
     }
-    await recordState(feature, observation, { records, now: deps.now }, signal);
+    await recordState(feature, withCrdOwners(observation, others), { records, now: deps.now }, signal);
     return gone && observation.working;
   }
 
@@ -152,6 +167,14 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
       return lookMs;
     },
   };
+}
+
+function withCrdOwners(observation: Observation, others: readonly string[]): Observation {
+  if (others.length === 0) return observation;
+  const note = `uses the CRDs of ${others.join(", ")}, which k8sd does not update or delete`;
+  return observation.working
+    ? { working: true, message: `${observation.message}; ${note}` }
+    : { working: false, reason: `${observation.reason} (${note})` };
 }
 
 function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Controller {

@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { isKind } from "@k8sd/lib/app-error.ts";
 import { resourceOf } from "../../../core/kube/kinds.ts";
-import { fieldManager, type KubeClient } from "../../../core/kube/kube-client.ts";
+import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import type { KubeObject, Manifest } from "../../../core/kube/resources.ts";
 import { covers } from "./covers.ts";
+import { isOurs } from "./ownership.ts";
 import type { ObjectId } from "./records.ts";
 
 /** Digest of the manifest that was applied last, so that fields which a newer manifest leaves out are removed. */
@@ -42,12 +43,7 @@ export async function readObject(id: ObjectId, kube: KubeClient, signal: AbortSi
   });
 }
 
-/** True for an object that k8sd has applied, whatever its labels say by now. */
-export function isOurs({ metadata }: KubeObject): boolean {
-  return metadata?.managedFields?.some(({ manager }) => manager === fieldManager) === true;
-}
-
-/** True when the object has to be created, or differs from the manifest. One that others created stays as it is. */
+/** True when the object has to be created, or differs from the manifest. One that others created or took over stays as it is. */
 export function isOutdated(manifest: Manifest, actual: KubeObject | undefined): boolean {
   return actual === undefined || (isOurs(actual) && !covers(actual, manifest));
 }

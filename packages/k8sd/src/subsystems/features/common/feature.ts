@@ -38,6 +38,8 @@ export interface Feature {
   readonly objects: (facts: FeatureFacts) => readonly Manifest[];
   /** Throws when something of others would break beside the feature. Then nothing is applied, and the status says why. */
   readonly refuse?: (kube: KubeClient, signal: AbortSignal) => Promise<void>;
+  /** The same for CRDs of other tools, which k8sd cannot update. Only called while there are any. */
+  readonly refuseCrds?: (kube: KubeClient, signal: AbortSignal) => Promise<void>;
   /** Checks whether the feature works. Only called while it is enabled and its objects are applied. */
   readonly observe: (facts: FeatureFacts, kube: KubeClient, signal: AbortSignal) => Promise<Observation>;
 }

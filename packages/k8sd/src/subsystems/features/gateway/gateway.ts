@@ -14,7 +14,7 @@ export const gateway: Feature = {
   name: "gateway",
   version: imageVersion("traefik"),
   enabled: (config) => config.gateway.enabled === true,
-  refuse: refuseOlderTypes,
+  refuseCrds: refuseOlderTypes,
   typeDefinitions: ["gateway-api.json"],
   objects: () => [classForGateways],
   observe: observeGateway,

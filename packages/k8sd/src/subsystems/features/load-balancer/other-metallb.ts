@@ -1,7 +1,7 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { resourceOf } from "../../../core/kube/kinds.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import { isOurs } from "../common/compare-object.ts";
+import { isOurs } from "../common/ownership.ts";
 
 const deployments = resourceOf({ apiVersion: "apps/v1", kind: "Deployment" });
 

@@ -4,6 +4,7 @@ import { resourceOf } from "../../../core/kube/kinds.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import type { CustomResourceDefinition, KubeObject, Resource } from "../../../core/kube/resources.ts";
 import { featureLabel } from "../common/compare-object.ts";
+import { otherOwner } from "../common/ownership.ts";
 import { resourcesOf } from "../delete-object.ts";
 
 export interface UserObject extends Omit<PurgePlan["objects"][number], "namespace"> {
@@ -18,7 +19,7 @@ const definitions: Resource<CustomResourceDefinition> = resourceOf({
   kind: "CustomResourceDefinition",
 });
 
-/** Finds the objects that keep the CRDs of disabled features in the cluster. CRDs that k8sd did not create are left out. */
+/** Finds the objects that keep the CRDs of disabled features in the cluster. CRDs of other tools are left out. */
 export async function findUserObjects(
   kube: Pick<KubeClient, "list">,
   features: readonly string[],
@@ -31,6 +32,7 @@ export async function findUserObjects(
     const kind = definition.spec?.names.kind ?? "";
     const [resource] = resourcesOf(definition);
     if (resource === undefined || reports.has(kind)) continue;
+    if (otherOwner(definition, "CustomResourceDefinition") !== undefined) continue;
     const { items } = await kube.list(resource, { pageSize: 500, signal }).catch((error: unknown) => {
       // The controller deletes CRDs without objects meanwhile.
       if (isKind(error, "not-found")) return { items: [] };

@@ -5,6 +5,7 @@ import type { KubeObject, Manifest } from "../../../../src/core/kube/resources.t
 import { applyFeature } from "../../../../src/subsystems/features/apply-feature.ts";
 import { marked } from "../../../../src/subsystems/features/common/compare-object.ts";
 import { createFeatureRecords, type FeatureRecords } from "../../../../src/subsystems/features/common/records.ts";
+import { readCrdOwners } from "../../../../src/subsystems/features/crd-owners.ts";
 import { startApiServer, type TestApiServer } from "../../core/kube/api-server.ts";
 import { createTestCluster, signal } from "../membership/tokens/support.ts";
 
@@ -174,6 +175,64 @@ describe("the objects of a feature", () => {
     api.remove(pod);
     expect(await ending).toBe(true);
     expect(api.paths()).toEqual([]);
+  });
+
+  const routes: Extract<Manifest, { kind: "CustomResourceDefinition" }> = {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: "routes.g.io" },
+    spec: {
+      group: "g.io",
+      names: { kind: "Route", plural: "routes" },
+      scope: "Namespaced",
+      versions: [{ name: "v1", served: true, storage: true }],
+    },
+  };
+  const routesPath = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/routes.g.io";
+
+  /** Another tool changes the CRD of k8sd, which keeps some of its fields. */
+  async function changedBy(fieldsV1: object, annotations: object = {}): Promise<void> {
+    await apply(routes);
+    const { metadata, ...crd } = await read(routesPath);
+    const managedFields = [{ manager: "k8sd" }, { manager: "kubectl", fieldsV1 }];
+    const changed = { ...metadata, annotations: { ...metadata?.annotations, ...annotations }, managedFields };
+    api.put(routesPath, { ...crd, metadata: changed, spec: { ...routes.spec, versions: [] } } as KubeObject);
+  }
+  const owners = async () => (await readCrdOwners(feature, [routes], kube, signal())).others;
+  const lastApplied = "f:kubectl.kubernetes.io/last-applied-configuration";
+
+  test.each([
+    ["a server-side apply", { "f:spec": { "f:versions": {} } }, {}, "kubectl"],
+    ["a client-side apply", { "f:metadata": { "f:annotations": { [lastApplied]: {} } } }, {}, "kubectl"],
+    ["Helm", {}, { "meta.helm.sh/release-name": "eg" }, "Helm release eg"],
+  ])("neither overwrite nor delete a CRD that was taken over by %s", async (_how, fields, annotations, owner) => {
+    await changedBy(fields, annotations);
+    const before = await versions();
+    await apply(routes);
+    expect(await owners()).toEqual([owner]);
+    expect(await apply()).toBe(true);
+    expect(await versions()).toEqual(before);
+  });
+
+  test.each([
+    ["a label", { "f:metadata": { "f:labels": { "f:team": {} } } }],
+    ["the CA of a webhook", { "f:spec": { "f:conversion": {} } }],
+  ])("include a CRD to which another tool has only added %s", async (_what, fields) => {
+    await changedBy(fields);
+    expect(await owners()).toEqual([]);
+    await apply(routes);
+    expect(await read(routesPath)).toMatchObject({ spec: routes.spec });
+    await apply();
+    expect(api.paths()).toEqual([]);
+  });
+
+  test("do not include an object that a Helm release has adopted, which the user is told", async () => {
+    await apply(configMap("a", { x: "1" }));
+    const { metadata } = await read(pathOf("a"));
+    api.put(pathOf("a"), { metadata: { ...metadata, annotations: { "meta.helm.sh/release-name": "dns" } } });
+    await expect(apply(configMap("a", { x: "1" }))).rejects.toThrow("(they belong to Helm release dns)");
+    await apply();
+    expect(api.paths()).toEqual([pathOf("a")]);
   });
 
   test("leave a Namespace and a type while users have objects there", async () => {

@@ -53,6 +53,14 @@ describe("purge", () => {
     expect(list.mock.calls[0]?.[1].labelSelector).toBe("k8sd.io/feature in (gateway,dns)");
   });
 
+  test("leaves out the objects of a CRD that another tool has taken over", async () => {
+    const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/httproutes.g.io";
+    const signal = AbortSignal.timeout(60_000);
+    const managedFields = [{ manager: "k8sd" }, { manager: "helm", fieldsV1: { "f:spec": { "f:versions": {} } } }];
+    node.server.put(path, { ...JSON.parse(await node.kube.raw(path, { signal })), metadata: { managedFields } });
+    expect((await startDaemon().plan(["gateway"], signal)).objects.map(({ name }) => name)).toEqual(["other"]);
+  });
+
   test("deletes only confirmed objects of users, and is audited", async () => {
     await startDaemon().purge("1", "3");
     expect(remaining()).toEqual([other, ofFeature]);
