@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { TextFileSpec } from "@k8sd/lib/write-file.ts";
+import { z } from "zod";
 import type { NodeSpec } from "./component.ts";
 
 /** Name of the built-in network for the container runtime and the plugins. */
@@ -15,6 +16,15 @@ export const cniConfigName = "01-k8sd.conflist";
 /** The name in earlier versions. */
 export const formerCniConfigName = "10-k8sd.conflist";
 
+/** True for the configuration of a network with another name than k8sd's. */
+export function isOtherNetwork(text: string): boolean {
+  try {
+    return z.object({ name: z.string() }).parse(JSON.parse(text)).name !== networkName;
+  } catch {
+    return false;
+  }
+}
+
 /** The plugin's default. */
 const defaultMtu = 1500;
 
@@ -25,8 +35,8 @@ function podMtu({ addresses, machine }: NodeSpec): number {
 }
 
 /**
- * The built-in network of a node: a bridge, addresses from the node's Pod ranges, and host ports. No file while the
- * node has no range or another network is in use.
+ * The built-in network of a node: a bridge, addresses from the node's Pod ranges, host ports and bandwidth limits. No file
+ * while the node has no range or another network is in use.
  */
 export function renderCniConfig(node: NodeSpec): readonly TextFileSpec[] {
   const { nodePodCidrs } = node.network;
@@ -55,6 +65,7 @@ export function renderCniConfig(node: NodeSpec): readonly TextFileSpec[] {
         },
       },
       { type: "portmap", capabilities: { portMappings: true }, snat: true },
+      { type: "bandwidth", capabilities: { bandwidth: true } },
     ],
   };
   return [

@@ -1,13 +1,16 @@
 import { createHash } from "node:crypto";
 import { rename, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { AppError, isMissingFile } from "@k8sd/lib/app-error.ts";
 import { exists, namesIn, readEditedText, readTextIfThere, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { removeFile, type TextFileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
 import type { Paths } from "../paths.ts";
 import { parseArgs, repeatedArgs, updateArgs, validateArgs } from "./args-file.ts";
+import { updateChain } from "./cni-chain.ts";
 import { parseEnv, updateEnv, validateEnv } from "./env-file.ts";
+import { contentOfFile, formsOfFile, hasSameContent } from "./file-content.ts";
 import { type Edit, eitherOf, keepEdits, replaceEdits, type Settings, type Written } from "./manual-edits.ts";
 
 /** The files that a service reads when it starts. */
@@ -38,7 +41,7 @@ const backdatedMs = 3_600_000;
 
 /**
  * Record of everything that k8sd wrote for a service: settings of its argument and environment file by name, and digests of its
- * other files by path.
+ * other files by path, one for each of their forms.
  */
 interface Applied {
   readonly args: Written;
@@ -166,20 +169,24 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
     change(argsPath(spec.name), argsText, updateArgs(argsText ?? "", args));
     change(envPath(spec.name), envText, updateEnv(envText ?? "", env));
     const edits: Edit[] = [...args.edits, ...env.edits];
+    const files: Record<string, readonly string[]> = {};
     for (const file of spec.files) {
-      const text = await readTextIfThere(file.path);
-      if (text === file.content) continue;
-      const digests = applied.files[file.path];
-      // A file that k8sd never wrote is the user's: a new version may write to a path where one exists.
-      const isOurs =
-        text === undefined || text.trim() === "" || digests === null || digests?.includes(digestOf(text)) === true;
-      if (how === "replace" || isOurs) changes.push(file);
-      else edits.push({ name: file.path, ours: file.content, theirs: text });
+      const { path, content } = file;
+      const text = await readTextIfThere(path);
+      const digests = applied.files[path];
+      const updated = how === "replace" ? content : updatedText(file, text ?? "", digests);
+      if (updated === undefined) edits.push({ name: path, ours: content, theirs: text });
+      else if (updated !== text) changes.push({ ...file, content: updated });
+      // The record of a changed file stays, so that the file is k8sd's again when the user takes the change back.
+      if (updated === undefined) files[path] = digests ?? [];
+      // Parsing the files in each pass would keep an idle node busy.
+      else if (updated === text && digests?.[0] === digestOf(content) && digests.length > 1) files[path] = digests;
+      else files[path] = digestsOf(file);
     }
     const next: Applied = {
       args: { ...without(applied.args, Object.keys(known)), ...writtenOf(wanted) },
       env: writtenOf(spec.env),
-      files: writtenOf(Object.fromEntries(spec.files.map(({ path, content }) => [path, digestOf(content)]))),
+      files,
     };
     return { applied, next, changes, edits };
   }
@@ -206,7 +213,8 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
     },
 
     adopt: async (spec) => {
-      const applied = await adoptFormerPaths(spec);
+      const recorded = await adoptFormerPaths(spec);
+      const applied = { ...recorded, files: withAllForms(recorded.files, spec.files) };
       const complete = (record: Written, values: Settings): Written =>
         Object.fromEntries(
           Object.entries(record).map(([name, known]) => {
@@ -216,7 +224,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
         );
       // An earlier version recorded neither values nor other files.
       const isNewer = !Object.values({ ...applied.args, ...applied.env }).includes(null);
-      if (isNewer) return;
+      if (isNewer) return isDeepStrictEqual(applied, recorded) ? undefined : writeApplied(spec.name, applied);
       const next: Applied = {
         args: complete(applied.args, spec.args),
         env: complete(applied.env, spec.env),
@@ -263,11 +271,36 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       // Files that an upgrade of k8sd added are in no other record.
       for (const [path, digests] of Object.entries((await readApplied(name)).files)) {
         const text = await readTextIfThere(path);
-        if (text !== undefined && digests?.includes(digestOf(text))) await removeFile(path);
+        if (text !== undefined && isRecorded(path, text, digests ?? [])) await removeFile(path);
       }
       for (const path of [argsPath(name), envPath(name), appliedPath(name), startedPath(name)]) await removeFile(path);
     },
   };
+}
+
+/**
+ * The text that a file of k8sd shall have. Undefined when it is somebody else's, as is a file that k8sd never wrote: a new version
+ * may write to a path where one exists.
+ * @param digests of what k8sd wrote there
+ */
+function updatedText({ path, content }: TextFileSpec, text: string, digests: Written[string] = []): string | undefined {
+  if (text === content || text.trim() === "" || digests === null) return content;
+  const isSame = hasSameContent(path, text, content);
+  if (!isSame && !isRecorded(path, text, digests)) return undefined;
+  if (path.endsWith(".conflist")) return updateChain(text, content);
+  return isSame ? text : content;
+}
+
+/** Earlier versions recorded only the digest of a file's text. */
+function withAllForms(record: Written, files: readonly TextFileSpec[]): Written {
+  const known = files.filter(({ path, content }) => isDeepStrictEqual(record[path], [digestOf(content)]));
+  return { ...record, ...Object.fromEntries(known.map((file) => [file.path, digestsOf(file)])) };
+}
+
+const digestsOf = ({ path, content }: TextFileSpec): readonly string[] => formsOfFile(path, content).map(digestOf);
+
+function isRecorded(path: string, text: string, digests: readonly string[]): boolean {
+  return digests.includes(digestOf(text)) || digests.includes(digestOf(contentOfFile(path, text)));
 }
 
 function without<T>(record: Readonly<Record<string, T>>, names: readonly string[]): Readonly<Record<string, T>> {

@@ -239,6 +239,7 @@ describe("the built-in network", () => {
           ipam: { type: "host-local", dataDir: "/var/lib/cni/networks", ranges, routes },
         },
         { type: "portmap", capabilities: { portMappings: true }, snat: true },
+        { type: "bandwidth", capabilities: { bandwidth: true } },
       ],
     });
   });

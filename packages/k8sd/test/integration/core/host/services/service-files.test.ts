@@ -249,3 +249,79 @@ test("a removed service takes its configuration files with it, except for those 
   expect(await readFile(at("config"), "utf8")).toBe("by hand");
   await expect(readFile(at("second"))).rejects.toThrow("ENOENT");
 });
+
+describe("a file that another tool rewrites", () => {
+  const having = (name: string, content: string) => service({ files: [{ path: at(name), content, mode: 0o600 }] });
+  const textOf = (name: string) => readFile(at(name), "utf8");
+
+  test.each([
+    ["a.json", '{"a": 1, "b": 2}', '{\n  "b":2,"a":1}', '{"a": 3}'],
+    ["a.yaml", "# k8sd's\na: 1\nb: [x]\n", "---\nb:\n- 'x'\na: 1\n", "a: 3\n"],
+    ["a.toml", 'a = 1\n[t]\nb = "x"\n', "a=1\n\n[t]\n  b = 'x'\n", "a = 3\n"],
+  ])("stays k8sd's when only the layout of %s changes", async (name, ours, reformatted, newer) => {
+    await files.apply(having(name, ours), "keep");
+    await writeFile(at(name), reformatted);
+    expect(await files.preview(having(name, ours), "keep")).toEqual({ paths: [], edits: [] });
+    await files.apply(having(name, newer), "keep");
+    expect(await textOf(name)).toBe(newer);
+  });
+
+  test("is the user's with a comment, and k8sd's again without it", async () => {
+    await files.apply(having("a.toml", "a = 1\n"), "keep");
+    await writeFile(at("a.toml"), "a = 1 # managed by Ansible\n");
+    await files.apply(having("a.toml", "a = 2\n"), "keep");
+    expect(await textOf("a.toml")).toContain("Ansible");
+    await writeFile(at("a.toml"), "a=1\n");
+    await files.apply(having("a.toml", "a = 2\n"), "keep");
+    expect(await textOf("a.toml")).toBe("a = 2\n");
+  });
+
+  test("stays k8sd's when an earlier version recorded only its text", async () => {
+    const old = having("a.json", '{"b": 1}');
+    await files.apply(old, "keep");
+    const record = JSON.parse(await textOf("applied/kubelet.json"));
+    record.files[at("a.json")].length = 1;
+    await writeFile(at("applied/kubelet.json"), JSON.stringify(record));
+    await files.adopt(old);
+    await writeFile(at("a.json"), '{ "b": 1 }');
+    await files.apply(having("a.json", '{"b": 2}'), "keep");
+    expect(await textOf("a.json")).toBe('{"b": 2}');
+  });
+
+  const [portmap, mesh, bandwidth] = [{ type: "portmap" }, { type: "linkerd-cni", uid: 2102 }, { type: "bandwidth" }];
+  const chain = (mtu: number, ...others: object[]) => ({
+    cniVersion: "1.0.0",
+    name: "k8sd",
+    plugins: [{ type: "bridge", mtu }, portmap, ...others],
+  });
+  const network = (mtu: number, ...others: object[]) =>
+    having("01.conflist", JSON.stringify(chain(mtu, ...others), undefined, 2));
+  const install = (list: object) => writeFile(at("01.conflist"), JSON.stringify(list));
+  const installed = async (): Promise<unknown> => JSON.parse(await textOf("01.conflist"));
+
+  test("keeps the CNI plugins of others while those of k8sd are updated", async () => {
+    await files.apply(network(1500), "keep");
+    await install(chain(1500, mesh));
+    expect(await files.preview(network(1500), "keep")).toEqual({ paths: [], edits: [] });
+    await files.apply(network(1400, bandwidth), "keep");
+    expect(await installed()).toEqual(chain(1400, mesh, bandwidth));
+    expect(await files.preview(network(1400, bandwidth), "keep")).toEqual({ paths: [], edits: [] });
+
+    const limited = { ...bandwidth, ingressRate: 1000 };
+    await install(chain(1400, limited));
+    await files.apply(network(1300, bandwidth), "keep");
+    expect(await installed()).toEqual(chain(1300, limited));
+  });
+
+  test.each([
+    ["a changed plugin of k8sd", JSON.stringify(chain(9000, mesh))],
+    ["another network", JSON.stringify({ ...chain(1500), name: "other" })],
+    ["a syntax error", '{"plugins": ['],
+  ])("is kept and reported as a CNI configuration with %s", async (_case, text) => {
+    await files.apply(network(1500), "keep");
+    await writeFile(at("01.conflist"), text);
+    await files.apply(network(1400), "keep");
+    expect(await textOf("01.conflist")).toBe(text);
+    expect((await files.preview(network(1400), "keep")).edits).toMatchObject([{ name: at("01.conflist") }]);
+  });
+});
