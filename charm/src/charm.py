@@ -265,6 +265,7 @@ class K8sdCharm(ops.CharmBase):
         """The unit goes in any case: an error would only keep it in Juju's list."""
         try:
             self._leave(event)
+            containerd.remove_registries()
             if self._stored.package:
                 k8sd.uninstall()
         except (k8sd.K8sdError, OSError, subprocess.CalledProcessError) as error:

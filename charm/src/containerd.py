@@ -3,7 +3,7 @@
 import base64
 import json
 import shutil
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from urllib.parse import urlsplit
 
 import k8sd
@@ -57,8 +57,13 @@ def apply(config: Mapping[str, object]) -> None:
     files = registry_files(str(config["registries"]))
     for path, content in files.items():
         k8sd.write_if_changed(path, content)
+    remove_registries(keep=files)
+
+
+def remove_registries(keep: Container[str] = ()) -> None:
+    """Deletes the registries that the charm wrote, which may have passwords."""
     for file in (k8sd.ROOT / _HOSTS).glob("*/hosts.toml"):
-        if str(file.relative_to(k8sd.ROOT)) not in files and file.read_text().startswith(_MARK):
+        if str(file.relative_to(k8sd.ROOT)) not in keep and file.read_text().startswith(_MARK):
             shutil.rmtree(file.parent)
 
 

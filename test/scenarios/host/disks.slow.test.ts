@@ -94,7 +94,7 @@ describe.skipIf(reason !== undefined)("a machine with a disk for each directory"
     await bootstrap(host);
     const { stdout } = await k8s(host, ["leave", "--force"]);
     expect(stdout).toContain(
-      `These directories still have files, which were there before or cannot be deleted: ${data}/etcd.`,
+      `These directories still have files, which k8sd did not create or cannot delete: ${data}/etcd.`,
     );
     expect(await contents()).toEqual({ ...onlyNew, [`${data}/etcd`]: ["lost+found", "theirs"] });
   });

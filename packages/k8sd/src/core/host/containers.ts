@@ -4,6 +4,7 @@ import { errorCode } from "@k8sd/lib/app-error.ts";
 import { namesIn, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import type { Host } from "./host.ts";
+import { type NodeDirectory, nodeDirectories } from "./node-directories.ts";
 import { processIds, readProcessFile, readProcessStat } from "./processes.ts";
 import { mountPoints, resolved } from "./remove-tree.ts";
 
@@ -22,9 +23,9 @@ export async function killContainers(socket: string, signal: AbortSignal): Promi
 
 /** Kills this node's containers and unmounts their file systems. */
 export async function removeContainers(host: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<void> {
-  const { containerd, kubeletRoot } = host.paths;
-  await killContainers(containerd.socket, signal);
-  await unmountBelow([kubeletRoot, containerd.rootDir, containerd.stateDir], host, signal);
+  await killContainers(host.paths.containerd.socket, signal);
+  const { kubelet, containerdRoot, containerdState } = nodeDirectories(host.paths);
+  await unmountBelow([kubelet, containerdRoot, containerdState], host, signal);
 }
 
 /** The network namespaces of this containerd's Pods, from the configurations that it keeps of their containers. */
@@ -79,15 +80,20 @@ function killTree(pid: number, children: ReadonlyMap<number, readonly number[]>)
   }
 }
 
-/** Unmounts everything below the directories, innermost first. */
+/** Unmounts everything in the node's subdirectories, innermost first. Disks that users mounted beside them stay. */
 export async function unmountBelow(
-  directories: readonly string[],
+  directories: readonly NodeDirectory[],
   host: Pick<Host, "run">,
   signal: AbortSignal,
 ): Promise<void> {
   // Mount points have no links in their paths.
-  const real = await Promise.all(directories.map(resolved));
-  const mounts = (await mountPoints()).filter((path) => real.some((directory) => path.startsWith(`${directory}/`)));
+  const real = await Promise.all(directories.map(async (each) => ({ ...each, path: await resolved(each.path) })));
+  const mounts = (await mountPoints()).filter((mount) =>
+    real.some(
+      ({ path, subdirectories }) =>
+        mount.startsWith(`${path}/`) && subdirectories?.test(mount.slice(path.length + 1).replace(/\/.*/s, "")),
+    ),
+  );
   for (const mount of mounts.toReversed()) {
     await host.run(["umount", "--lazy", mount], { signal });
   }

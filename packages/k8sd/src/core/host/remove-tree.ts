@@ -4,7 +4,7 @@ import { errorCode, isMissingFile } from "@k8sd/lib/app-error.ts";
 import { namesIn } from "@k8sd/lib/read-file.ts";
 
 /** mkfs creates this directory on each ext file system, for fsck. */
-const lostAndFound = "lost+found";
+export const lostAndFound = "lost+found";
 
 /** The names in a directory. A new disk that is mounted there counts as empty. */
 export async function contentOf(directory: string): Promise<readonly string[]> {
@@ -37,15 +37,15 @@ export async function removeTree(path: string, mounts?: readonly string[]): Prom
   const all = mounts ?? (await mountPoints());
   // Mount points have no links in their paths.
   const at = join(await resolved(dirname(path)), basename(path));
-  if (all.includes(at) || (await isLink(at))) return emptyDirectory(at, all);
+  if (all.includes(at) || (await isLink(at))) return removeEntries(at, await contentOf(at), all);
   await removeBelow(at, all);
 }
 
-/** Deletes the content of a directory. */
-export async function emptyDirectory(path: string, mounts?: readonly string[]): Promise<void> {
+/** Deletes these entries of a directory. Follows no link among them, and touches no disk that is mounted there. */
+export async function removeEntries(path: string, names: readonly string[], mounts?: readonly string[]): Promise<void> {
   const all = mounts ?? (await mountPoints());
   const directory = await resolved(path);
-  for (const name of await contentOf(directory)) await removeBelow(join(directory, name), all);
+  for (const name of names) await removeBelow(join(directory, name), all);
 }
 
 async function removeBelow(path: string, mounts: readonly string[]): Promise<void> {

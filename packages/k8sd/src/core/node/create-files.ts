@@ -5,9 +5,10 @@ import { exists } from "@k8sd/lib/read-file.ts";
 import { ensureDirectory, type FileSpec, removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { DirectorySpec } from "../components/component.ts";
 import type { Conflict } from "../host/host.ts";
+import { clearDirectory, type NodeDirectory, nodeDirectories } from "../host/node-directories.ts";
 import type { Paths } from "../host/paths.ts";
 import { conflictsError } from "../host/preflight.ts";
-import { contentOf, emptyDirectory, removeTree } from "../host/remove-tree.ts";
+import { contentOf } from "../host/remove-tree.ts";
 import type { StepContext } from "../operations/plan.ts";
 import { type LocalNode, purposeOf } from "./record.ts";
 
@@ -75,10 +76,14 @@ export function foreignFiles(paths: readonly string[]): readonly Conflict[] {
 /**
  * Removes the files that `createFiles` recorded, and the directories created for them unless they have other content
  * now.
+ * @param isTakenOver spares the files that belong to another tool by now
  */
-export async function removeFiles(context: StepContext): Promise<void> {
+export async function removeFiles(
+  context: StepContext,
+  isTakenOver?: (path: string) => Promise<boolean>,
+): Promise<void> {
   const { files, directories } = remembered(context);
-  for (const path of files) await removeFile(path);
+  for (const path of files) if (!(await isTakenOver?.(path))) await removeFile(path);
   await removeEmptyDirectories(directories);
 }
 
@@ -91,18 +96,9 @@ export async function removeEmptyDirectories(directories: readonly string[]): Pr
   }
 }
 
-/**
- * Directories whose content belongs to the node if the node created them. Others that it created, such as their parents,
- * may have files of the administrator by now.
- */
-export function ownDirectories(paths: Paths): readonly string[] {
-  const { configDir, rootDir, stateDir, optDir, nriDir } = paths.containerd;
-  return [
-    ...[paths.args, paths.lock, paths.kubernetes, paths.datastore, paths.etcd],
-    ...[paths.kubeletRoot, paths.podLogs, paths.containerLogs],
-    ...[paths.cniConf, paths.cniBin, paths.cniState],
-    ...[configDir, rootDir, stateDir, optDir, nriDir],
-  ];
+/** The node's directories among these. Others that it created, such as their parents, have only the files that it recorded. */
+export function nodeDirectoriesAmong(created: readonly string[], paths: Paths): readonly NodeDirectory[] {
+  return Object.values(nodeDirectories(paths)).filter(({ path }) => created.includes(path));
 }
 
 export function isWithin(path: string, place: string): boolean {
@@ -141,19 +137,17 @@ async function emptyOnes(paths: readonly string[]): Promise<readonly string[]> {
 }
 
 /**
- * Removes the directories that `createDirectories` created, and what the node's programs left in those that were empty.
- * Their parents stay when they have other content.
+ * Removes the node's files from the directories that `createDirectories` created or found empty. Then removes those that it
+ * created, unless they have other content.
  * @param later as for `createDirectories`
  */
 export async function removeDirectories(context: StepContext, paths: Paths, later: readonly string[]): Promise<void> {
   if (context.note === undefined) return;
   const { directories, emptied } = remembered(context);
   // Earlier releases record no empty directories, and refuse a host where one of `later` has content.
-  const places = ownDirectories(paths);
-  const own = directories.filter((path) => places.some((place) => isWithin(path, place)));
-  for (const path of [...own, ...(emptied === undefined ? later : [])]) await removeDeletable(removeTree(path));
-  for (const path of emptied ?? []) await removeDeletable(emptyDirectory(path));
-  await removeEmptyDirectories(directories.filter((path) => !own.includes(path)));
+  const own = nodeDirectoriesAmong([...directories, ...(emptied ?? later)], paths);
+  for (const directory of own) await removeDeletable(clearDirectory(directory));
+  await removeEmptyDirectories([...directories, ...(emptied === undefined ? later : [])]);
 }
 
 /** Errors of a disk that is read-only or broken, and of files that are protected. Another try does not help. */

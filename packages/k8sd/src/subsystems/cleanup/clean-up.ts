@@ -4,11 +4,13 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { unmountBelow } from "../../core/host/containers.ts";
 import type { Host } from "../../core/host/host.ts";
+import { clearDirectory, nodeDirectories } from "../../core/host/node-directories.ts";
 import type { Paths } from "../../core/host/paths.ts";
-import { emptyDirectory, removeTree } from "../../core/host/remove-tree.ts";
-import { isWithin, ownDirectories, removeEmptyDirectories } from "../../core/node/create-files.ts";
+import { createServiceFiles } from "../../core/host/services/service-files.ts";
+import { isWithin, nodeDirectoriesAmong, removeEmptyDirectories } from "../../core/node/create-files.ts";
 import type { Made } from "./files-of-node.ts";
 import { cleanContainers, cleanNetwork } from "./remove-leftovers.ts";
+import { isTakenOver } from "./taken-over-files.ts";
 
 /** In the order in which the removal of the package runs them. */
 export const cleanupParts = ["containers", "network", "containerd", "files"] as const;
@@ -41,12 +43,14 @@ export async function cleanUp(
       return removeMade(made, [paths.cniConf, paths.cniState], host, signal);
     case "containerd": {
       const { configDir, rootDir, stateDir, optDir, nriDir } = paths.containerd;
+      await createServiceFiles(paths).remove("containerd");
       return removeMade(made, [configDir, rootDir, stateDir, optDir, nriDir, paths.cniBin], host, signal);
     }
     case "files": {
       // Files below $SNAP_COMMON are removed with the package, which may keep a copy of them.
       const elsewhere = (path: string): boolean => !isWithin(path, paths.snapCommon);
-      const rest = [...made.files, ...ownDirectories(paths), ...made.emptied].filter(elsewhere);
+      const own = Object.values(nodeDirectories(paths)).map(({ path }) => path);
+      const rest = [...made.files, ...own].filter(elsewhere);
       await removeMade(made, rest, host, signal);
       // Their files are gone by now, also those of the settings of the kernel.
       return removeEmptyDirectories(made.directories.filter(elsewhere));
@@ -55,7 +59,7 @@ export async function cleanUp(
 }
 
 /**
- * Removes what the node created at these places, and the directories it created above them unless they have other
+ * Removes the node's files at these places, and the directories that it created there and above unless they have other
  * content now.
  */
 async function removeMade(
@@ -65,15 +69,14 @@ async function removeMade(
   signal: AbortSignal,
 ): Promise<void> {
   const within = (path: string): boolean => places.some((place) => isWithin(path, place));
-  const gone = directories.filter(within);
-  const kept = emptied.filter(within);
+  const own = nodeDirectoriesAmong([...directories, ...emptied].filter(within), host.paths);
   // Unmounts first, because volumes of Pods are not the node's files.
-  await unmountBelow([...gone, ...kept], host, signal);
-  for (const file of files.filter(within)) await rm(file, { force: true });
-  for (const directory of gone) await removeTree(directory);
-  for (const directory of kept) await emptyDirectory(directory);
-  const above = directories.filter((path) => places.some((place) => place !== path && isWithin(place, path)));
-  await removeEmptyDirectories(above);
+  await unmountBelow(own, host, signal);
+  for (const file of files.filter(within)) if (!(await isTakenOver(file, host.paths))) await rm(file, { force: true });
+  for (const directory of own) await clearDirectory(directory);
+  await removeEmptyDirectories(
+    directories.filter((path) => within(path) || places.some((place) => isWithin(place, path))),
+  );
 }
 
 async function listens(socket: string): Promise<boolean> {

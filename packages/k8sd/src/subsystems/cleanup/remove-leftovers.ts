@@ -2,7 +2,7 @@ import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { removeFile } from "@k8sd/lib/write-file.ts";
-import { bridgeName, cniConfigName } from "../../core/components/cni-config.ts";
+import { bridgeName, cniConfigName, isOtherNetwork } from "../../core/components/cni-config.ts";
 import { podShutdownFile } from "../../core/components/pod-shutdown.ts";
 import { removePods } from "../../core/components/runtime-pods.ts";
 import { podNamespaces, removeContainers, removeNamespace } from "../../core/host/containers.ts";
@@ -26,8 +26,7 @@ const leftovers: Readonly<Record<string, (host: Cleaned, signal: AbortSignal) =>
     for (const path of namespaces) await removeNamespace(path, host, signal);
     await removePodProbe(host, signal);
     await host.run(["ip", "link", "delete", bridgeName], { signal, okExitCodes: [1] });
-    // An upgraded node recorded this file under an earlier name, and the next one not at all.
-    await removeFile(join(host.paths.cniConf, cniConfigName));
+    await removeCniConfig(host);
     const shutdown = podShutdownFile(host.paths);
     await removeFile(shutdown);
     await rmdir(dirname(shutdown)).catch(() => {
@@ -65,7 +64,16 @@ export async function cleanNetwork(host: Cleaned, signal: AbortSignal): Promise<
   await cleanRoutes(host, signal);
   await host.run(["ip", "link", "delete", bridgeName], { signal, okExitCodes: [1] });
   await cleanAfter("kube-proxy", host, signal);
-  await removeFile(join(host.paths.cniConf, cniConfigName));
+  await removeCniConfig(host);
+}
+
+/**
+ * An upgraded node recorded this file under an earlier name, and the next one not at all. Chained plugins of others end with
+ * k8sd's network; a file that describes another network by now stays.
+ */
+async function removeCniConfig({ paths }: Cleaned): Promise<void> {
+  const path = join(paths.cniConf, cniConfigName);
+  if (!isOtherNetwork(await readTextOrEmpty(path))) await removeFile(path);
 }
 
 /** Removes the routes to the Pods of other nodes, and the tunnels. */

@@ -5,6 +5,7 @@ import type { Logger } from "pino";
 import { grpcCall } from "../../core/components/grpc-probe.ts";
 import { killContainers, podNamespaces, removeNamespace, unmountBelow } from "../../core/host/containers.ts";
 import type { Host } from "../../core/host/host.ts";
+import { nodeDirectories } from "../../core/host/node-directories.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
@@ -45,7 +46,8 @@ export function repairRuntimeStore(deps: RuntimeStoreDeps): Controller {
     for (const service of ["kubelet", "containerd"]) await services.stop(service, signal);
     const namespaces = await podNamespaces(stateDir);
     await killContainers(socket, signal);
-    await unmountBelow([rootDir, stateDir], deps, signal);
+    const { containerdRoot, containerdState } = nodeDirectories(paths);
+    await unmountBelow([containerdRoot, containerdState], deps, signal);
     for (const path of namespaces) await removeNamespace(path, deps, signal);
     await mkdir(aside, { recursive: true, mode: 0o700 });
     // The first rename leaves layers without a database, so that a crash is noticed and the rest repeated.

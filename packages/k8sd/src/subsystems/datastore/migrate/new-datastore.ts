@@ -8,6 +8,7 @@ import { etcdData, loopbackOnlyEtcd } from "../../../core/components/etcd.ts";
 import { restoreEtcd, revisionLeap } from "../../../core/datastore/etcd/restore.ts";
 import { dropDatabase, newDatabaseProblems } from "../../../core/datastore/external/postgres.ts";
 import type { Host } from "../../../core/host/host.ts";
+import { nodeDirectories, ownNames } from "../../../core/host/node-directories.ts";
 import { conflictsError } from "../../../core/host/preflight.ts";
 import { removeTree } from "../../../core/host/remove-tree.ts";
 import { allowNewDatastore, forbidNewDatastore } from "../../../core/node/allow-new-datastore.ts";
@@ -98,7 +99,9 @@ export async function removeData({ datastore }: NodeSpec, { paths }: Pick<Host, 
   if (engine === "external") return;
   if (engine === "postgres") return removeDatabaseUrl(paths);
   const data = dataOf(paths, engine);
-  for (const name of await dataIn(data)) await removeTree(join(data, name));
+  // Users may keep snapshots or volumes beside SQLite's files.
+  const own = engine === "etcd" ? undefined : await ownNames(nodeDirectories(paths).datastore);
+  for (const name of await dataIn(data)) if (own?.includes(name) !== false) await removeTree(join(data, name));
   await rmdir(data).catch(() => {
     // The directory has backups, or is a disk of its own.
   });

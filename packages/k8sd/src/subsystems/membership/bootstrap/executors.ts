@@ -17,6 +17,7 @@ import { withPathsOf } from "../../../core/node/spec.ts";
 import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executors, StepContext } from "../../../core/operations/plan.ts";
 import { cleanAfter } from "../../cleanup/remove-leftovers.ts";
+import { isTakenOver } from "../../cleanup/taken-over-files.ts";
 import { importImages } from "../../images/import-images.ts";
 import { cniPluginNames, installCniPlugins } from "../../network/cni/cni-plugins.ts";
 import { routerLinks } from "../../network/routing/router-links.ts";
@@ -119,7 +120,9 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
       },
       undo: async (step, context) => {
         for (const name of step.args.services.toReversed()) await services.remove(name, context.signal);
-        await removeFiles(context);
+        const { spec } = context.input;
+        const written = componentsOf(context, step.args.services).flatMap(({ render }) => render(spec).service.files);
+        await removeFiles(context, (path) => isTakenOver(path, spec.paths, written));
       },
     },
 

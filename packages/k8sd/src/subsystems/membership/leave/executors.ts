@@ -130,7 +130,10 @@ export function createLeaveExecutors(
         if (self?.spec.role === "control-plane" && !keepsServices(self)) {
           await removeDeletable(removeData(self.spec, host));
         }
-        const left = await filledDirectories(self?.spec.paths ?? host.paths);
+        const left = await filledDirectories(
+          self?.spec.paths ?? host.paths,
+          self?.config["local-storage"]["local-path"],
+        );
         if (left.length > 0) context.add({ left });
       },
     },
@@ -149,10 +152,13 @@ export function createLeaveExecutors(
   };
 }
 
-/** Directories of a node that still have files: those that were not empty when k8sd came, or that cannot be deleted from. */
-async function filledDirectories(paths: Paths): Promise<readonly string[]> {
+/** Directories of a node that still have files: those of users and other tools, or those that cannot be deleted. */
+async function filledDirectories(paths: Paths, volumes = paths.rawfileStorage): Promise<readonly string[]> {
   const { containerd, datastore, etcd, kubeletRoot, pki, podLogs } = paths;
-  const all = [containerd.rootDir, kubeletRoot, datastore, etcd, pki, podLogs];
+  const shared = [paths.kubernetes, paths.confD, containerd.configDir, paths.cniConf, paths.cniBin];
+  const all = [
+    ...new Set([containerd.rootDir, kubeletRoot, datastore, etcd, pki, podLogs, ...shared, volumes, paths.snapshots]),
+  ];
   const found = await Promise.all(all.map(hasContent));
   const backups = (await namesIn(dirname(datastore)).catch(() => [])).filter((name) =>
     name.startsWith(`${basename(datastore)}.before-`),

@@ -15,6 +15,7 @@ import {
 import { join } from "node:path";
 import { AppError, isMissingFile } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
+import { isOwnPlugin, pluginMode } from "../../../core/host/node-directories.ts";
 
 /** The CNI reference plugins. */
 export const cniPluginNames = [
@@ -35,8 +36,6 @@ export const cniPluginNames = [
   "vlan",
   "vrf",
 ] as const;
-
-const programMode = 0o700;
 
 export interface CniPluginsOptions {
   /** `$SNAP/bin/cni`: one program with all plugins, or a directory with one program for each. */
@@ -84,20 +83,16 @@ export async function installCniPlugins(
 
 /** True when a plugin of every Pod network is gone, for example with a package that owned the directory. */
 export async function lacksCniPlugins(folder: string): Promise<boolean> {
-  const needed = ["bridge", "host-local", "loopback", "portmap"];
+  const needed = ["bandwidth", "bridge", "host-local", "loopback", "portmap"];
   return (await Promise.all(needed.map((name) => exists(join(folder, name))))).includes(false);
 }
 
-/** Finds plugins that k8sd did not install, by their type and mode. */
+/** Finds plugins that k8sd did not install. */
 export async function foreignCniPlugins(folder: string): Promise<ReadonlySet<string>> {
   const found = await Promise.all(
     cniPluginNames.map(async (name) => {
-      const file = await lstat(join(folder, name)).catch(absent);
-      if (file === undefined) return [];
-      const isOurs = file.isSymbolicLink()
-        ? (await readlink(join(folder, name))) === "cni"
-        : (file.mode & 0o777) === programMode;
-      return isOurs ? [] : [name];
+      const isOurs = await isOwnPlugin(join(folder, name)).catch(absent);
+      return isOurs === false ? [name] : [];
     }),
   );
   return new Set(found.flat());
@@ -106,13 +101,13 @@ export async function foreignCniPlugins(folder: string): Promise<ReadonlySet<str
 async function copyProgram(from: string, to: string): Promise<boolean> {
   const existing = await lstat(to).catch(absent);
   if (existing?.isFile() && (await sameContent(from, to))) {
-    if ((existing.mode & 0o777) === programMode) return false;
-    await chmod(to, programMode);
+    if ((existing.mode & 0o777) === pluginMode) return false;
+    await chmod(to, pluginMode);
     return true;
   }
   return replace(to, async (temporary) => {
     await copyFile(from, temporary);
-    await chmod(temporary, programMode);
+    await chmod(temporary, pluginMode);
   });
 }
 

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { emptyDirectory, removeTree } from "../../../../src/core/host/remove-tree.ts";
+import { removeEntries, removeTree } from "../../../../src/core/host/remove-tree.ts";
 
 let base: string;
 beforeEach(async () => {
@@ -18,7 +18,7 @@ const left = async (): Promise<readonly string[]> => (await readdir(base, { recu
 test("a directory is deleted with its content, and a missing one is no error", async () => {
   await removeTree(join(base, "data"), []);
   await removeTree(join(base, "data"), []);
-  await emptyDirectory(join(base, "data"), []);
+  await removeEntries(join(base, "data"), ["file"], []);
   expect(await left()).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-import { access, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { access, chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -39,14 +39,22 @@ async function aMachine(containerdBaseDir?: string) {
   const foreign = [
     ...[join(paths.cniBin, "theirs"), join(node.base, "etc/theirs"), join(paths.kubernetes, "theirs")],
     join(dirname(containerd.rootDir), "theirs"),
+    ...[containerd.rootDir, paths.kubeletRoot].map((path) => join(path, "volumes/pvc-2/data")),
+    join(containerd.confD, "theirs.toml"),
+    join(paths.cniConf, "05-cilium.conflist"),
   ];
   const ours = {
     network: [join(paths.cniConf, "01-k8sd.conflist"), join(paths.cniState, "networks/k8sd/10.1.0.2")],
-    containerd: [join(containerd.rootDir, "content/blob"), join(containerd.configDir, "config.toml"), plugin],
+    containerd: [
+      join(containerd.rootDir, "io.containerd.content.v1.content/blob"),
+      join(containerd.configDir, "config.toml"),
+      plugin,
+    ],
     files: [paths.kubeconfig.admin, join(paths.kubeletRoot, "pods/p/volume")],
   };
   const kept = join(paths.args, "kubelet");
   await put(...foreign, ...Object.values(ours).flat(), kept);
+  await chmod(plugin, 0o700);
   const directories = [
     containerd.configDir,
     dirname(containerd.rootDir),
@@ -60,7 +68,10 @@ async function aMachine(containerdBaseDir?: string) {
     journal.begin({ id: "o", requestId: "r", kind: "join", plan: JSON.stringify({ input }), secret: undefined });
     const notes = [
       { files: [], directories },
-      { files: [paths.kubeconfig.admin, plugin], directories: [] },
+      {
+        files: [paths.kubeconfig.admin, plugin, containerd.config, join(paths.cniConf, "01-k8sd.conflist")],
+        directories: [],
+      },
     ];
     for (const [step, note] of notes.entries()) {
       journal.step("o", step, stepState);
@@ -95,6 +106,18 @@ test.each([
   all(await left(...ours.files), false);
   await clean(...cleanupParts);
   all(await left(...foreign, kept), true);
+});
+
+test("keeps the files that another tool has taken over", async () => {
+  await using machine = await aMachine();
+  const { paths, record, clean, left } = machine;
+  record("done");
+  const [network, plugin] = [join(paths.cniConf, "01-k8sd.conflist"), join(paths.cniBin, "bridge")];
+  await writeFile(network, '{"name": "other"}');
+  await writeFile(paths.containerd.config, "version = 3\n");
+  await chmod(plugin, 0o755);
+  await clean(...cleanupParts);
+  all(await left(network, paths.containerd.config, plugin), true);
 });
 
 test("changes nothing on a machine without a cluster", async () => {

@@ -1,4 +1,4 @@
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { pino } from "pino";
@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Host } from "../../../../../src/core/host/host.ts";
 import type { LocalNode } from "../../../../../src/core/node/record.ts";
 import type { Json, StepContext } from "../../../../../src/core/operations/plan.ts";
+import { existing } from "../../../../../src/subsystems/membership/bootstrap/check-host.ts";
 import {
   type BootstrapDeps,
   createBootstrapExecutors,
@@ -96,7 +97,8 @@ describe("directories of a node", () => {
     const node = aNode();
     expect(await conflictsOf(node)).not.toMatch(/not empty/);
     await node.steps["create-directories"].run(node.stepOf("create-directories", services), node.context);
-    await put(...disks.map((disk) => join(disk, "ours/file")), join(paths.podLogs, "log"));
+    const ours = ["snapshot-a1b2c3/snapshot.db", "pods/p/file", "io.containerd.content.v1.content/blob", "s/socket"];
+    await put(...disks.map((disk, index) => join(disk, ours[index] ?? "")), join(paths.podLogs, "log"));
 
     await node.steps["create-directories"].undo?.(node.stepOf("create-directories", services), node.context);
     for (const disk of disks) expect(await readdir(disk)).toEqual(["lost+found"]);
@@ -115,6 +117,54 @@ describe("directories of a node", () => {
   test("prevent a bootstrap when they contain other data", async () => {
     await put(join(host.paths.datastore, "theirs"));
     expect(await conflictsOf(aNode())).toContain(`${host.paths.datastore} is not empty: it holds theirs`);
+  });
+});
+
+describe("a node that leaves", () => {
+  test("keeps the volumes, snapshots and settings of users in its own directories", async () => {
+    const { steps, stepOf, context, spec } = aNode();
+    const { containerd, kubeletRoot, datastore, etcd, kubernetes, pki, confD, cniConf, cniBin } = spec.paths;
+    const step = stepOf("create-directories", ["k8s-datastore", "containerd", "kubelet"]);
+    await steps["create-directories"].run(step, context);
+    const theirs = [
+      ...[kubeletRoot, containerd.rootDir, datastore, etcd].map((path) => join(path, "volumes/pvc-2/data")),
+      ...[datastore, kubernetes, pki].map((path) => join(path, "20260101-0a1b2c3d.k8s-snapshot")),
+      ...[kubernetes, pki, confD].map((path) => join(path, "encryption.yaml")),
+      join(containerd.hostsD, "docker.io/hosts.toml"),
+      join(containerd.confD, "nvidia.toml"),
+      join(containerd.optDir, "bin/runsc"),
+      join(cniConf, "05-cilium.conflist"),
+      join(cniBin, "cilium-cni"),
+    ];
+    const ours = [
+      ...["pods/p/etc-hosts", "cpu_manager_state"].map((name) => join(kubeletRoot, name)),
+      join(containerd.rootDir, "io.containerd.metadata.v1.bolt/meta.db"),
+      join(datastore, "datastore.db"),
+      join(etcd, "data/member/snap/db"),
+      join(pki, "etcd/ca.key"),
+      join(pki, "ca.key"),
+      spec.paths.kubeconfig.admin,
+    ];
+    await put(...theirs, ...ours);
+    await steps["create-directories"].undo?.(step, context);
+    expect(await existing([...theirs, ...ours])).toEqual(theirs);
+  });
+
+  test("keeps the files that another tool has replaced, and deletes those that it only reformatted", async () => {
+    const registry = { mirrors: { "docker.io": { endpoint: ["https://mirror.example"] } } };
+    const plugins = { "io.containerd.cri.v1.images": { registry } };
+    const { steps, stepOf, context, spec } = aNode({ "extra-node-containerd-config": { version: 3, plugins } });
+    const { containerd, cniBin, bin } = spec.paths;
+    await put(join(bin, "cni/bridge"), join(bin, "cni/portmap"));
+    const step = stepOf("install-services", ["containerd"]);
+    await steps["install-services"].run(step, context);
+    const hosts = join(containerd.hostsD, "docker.io/hosts.toml");
+    await writeFile(hosts, `\n\n${await readFile(hosts, "utf8")}`);
+    await writeFile(containerd.config, "version = 3\n");
+    await chmod(join(cniBin, "portmap"), 0o755);
+    await steps["install-services"].undo?.(step, context);
+    const theirs = [containerd.config, join(cniBin, "portmap")];
+    expect(await existing([...theirs, hosts, join(cniBin, "bridge")])).toEqual(theirs);
   });
 });
 
@@ -145,7 +195,7 @@ describe("containerd-base-dir", () => {
     const step = stepOf("create-directories", ["containerd"]);
     await steps["create-directories"].run(step, context);
     const theirs = join(host.root, "srv/backups/theirs");
-    await put(theirs, join(spec.paths.containerd.rootDir, "content/blob"));
+    await put(theirs, join(spec.paths.containerd.rootDir, "io.containerd.content.v1.content/blob"));
     await steps["create-directories"].undo?.(step, context);
     expect(await readdir(join(host.root, "srv"))).toEqual(["backups"]);
     expect(await readdir(dirname(theirs))).toEqual(["theirs"]);
@@ -174,16 +224,18 @@ describe("containerd-base-dir", () => {
     const undo = (name: string) => steps["start-services"].undo?.(stepOf("start-services", [name]), context);
     // The runtime fails each call, which must not stop the clean-up.
     await undo("kubelet");
-    expect(pod.calls()).toBe(1);
+    // gRPC may connect more than once for a call.
+    expect(pod.calls()).toBeGreaterThan(0);
     await undo("containerd");
     expect(commands).toContain("umount --lazy /run/netns/cni-of-test");
 
     commands.length = 0;
+    const callsOfUndo = pod.calls();
     const runtime = { pause: async () => {}, close: async () => {} };
     const identity = { read: () => ({ id: "n", clusterId: "c", node: input }) };
     const leave = createLeaveExecutors({ ...node, runtime, identity } as unknown as LeaveDeps);
     await leave["stop-services"].run({ kind: "stop-services", title: "", args: null }, context as never);
-    expect(pod.calls()).toBe(2);
+    expect(pod.calls()).toBeGreaterThan(callsOfUndo);
     expect(commands).toContain("umount --lazy /run/netns/cni-of-test");
   });
 });
