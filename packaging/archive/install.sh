@@ -2,7 +2,8 @@
 # Installs k8sd from this directory, or upgrades it:  sudo ./install.sh [--check | --stage] [--mirror URL]
 #
 # Each release has a directory of its own in /snap/k8s, and the link `current` names the one in use. These are the paths of the
-# snap, which clients know. The link changes after everything else is in place, so an interrupted installation can be repeated.
+# snap, which clients know; move-directories.sh makes them lead elsewhere. `current` changes after everything else is in place, so
+# an interrupted installation can be repeated.
 set -eu
 
 # Set by dpkg when it installs below another directory, and by tests.
@@ -62,6 +63,11 @@ can_write() {
   [ -w "$(existing "$1")" ]
 }
 
+is_noexec() {
+  case ,$(findmnt -n -o OPTIONS -T "$(existing "$1")" 2>/dev/null | tail -n 1), in *,noexec,*) return 0 ;; esac
+  return 1
+}
+
 # Prints the directory for the command k8s. Some distributions mount /usr read-only.
 command_directory() {
   for directory in /usr/local/bin /usr/bin /opt/bin; do
@@ -77,7 +83,7 @@ check_disk() {
 
 # The files of a package need no copy on the same disk.
 can_link() {
-  [ -n "$packaged" ] && [ "$(stat -c %d "$here")" = "$(stat -c %d "$(existing "$programs")")" ]
+  [ -n "$packaged" ] && [ "$(stat -c %d "$here")" = "$(stat -L -c %d "$(existing "$(programs_place)")")" ]
 }
 
 # Starts programs that need the libraries of this machine.
@@ -123,12 +129,10 @@ check_machine() {
   can_write "$programs" || [ "$(id -u)" != 0 ] ||
     problem "$programs cannot be created, because nothing can be written to $(existing "$programs")" \
       "Create $root/snap in the image of this system, as a directory or a link to one that can be written."
-  case ,$(findmnt -n -o OPTIONS -T "$(existing "$programs")" 2>/dev/null | tail -n 1), in
-    *,noexec,*)
-      problem "programs cannot be executed in $programs, because its disk has the mount option noexec" \
-        "Remove this option, or mount another disk at $root/snap."
-      ;;
-  esac
+  if is_noexec "$(programs_place)"; then
+    problem "programs cannot be executed in $programs, because its disk has the mount option noexec" \
+      "Remove this option, or mount another disk at $root/opt/k8sd."
+  fi
   if [ -z "$packaged" ] && [ -n "$commands" ] && [ -e "$commands/k8s" ]; then
     case $(readlink "$commands/k8s") in
       /snap/k8s/* | */node_modules/k8sd/*) ;;
@@ -144,9 +148,9 @@ check_machine() {
   if [ ! -d "$programs/$revision" ] && ! can_link; then
     size=$(($(du -sk "$here" | cut -f1) / 1024 + 1024))
     [ ! -e "$missing" ] || size=$((size + 700))
-    check_disk "$programs" "$size"
+    check_disk "$(programs_place)" "$size"
   fi
-  [ -e "$programs/current" ] || check_disk "$common" 1024
+  [ -e "$programs/current" ] || check_disk "$(data_place)" 1024
 }
 
 # Creates the directory $1 and remembers it for the removal.
@@ -225,8 +229,22 @@ use() {
   systemctl restart k8sd --job-mode=ignore-dependencies || :
 }
 
+# The other releases, and the hidden directories of an installation. Users may keep their own directories beside them.
 old_releases() {
-  find "$programs" -mindepth 1 -maxdepth 1 -type d ! -name "$revision"
+  for old in "$programs"/.new-* "$copy" "$programs"/*; do
+    [ -d "$old" ] && [ ! -L "$old" ] && [ "$old" != "$programs/$revision" ] || continue
+    case ${old##*/} in .* | copied) ;; *) [ -e "$old/release" ] || [ -z "$(ls -A "$old")" ] || continue ;; esac
+    echo "$old"
+  done
+}
+
+# Hides the release first, because a half deleted one cannot be recognised.
+delete_release() {
+  if [ "$1" != "$programs/.new-old" ]; then
+    rm -rf "$programs/.new-old"
+    [ ! -e "$1" ] || mv -T "$1" "$programs/.new-old"
+  fi
+  rm -rf "$programs/.new-old"
 }
 
 # The release before this one, which can be used again.
@@ -276,7 +294,7 @@ stage() {
   [ "$used" != "$revision" ] || fail "this release is in use already."
   # Only one release waits.
   old_releases | while IFS= read -r old; do
-    case ${old##*/} in "$used" | .*) ;; *) rm -rf "$old" ;; esac
+    case ${old##*/} in "$used" | .*) ;; *) delete_release "$old" ;; esac
   done
   copy_programs
   say_staged
@@ -398,6 +416,8 @@ main() {
   [ -r "$here/release" ] || fail "$here/release is missing. Unpack the archive again."
   # shellcheck source=/dev/null
   . "$here/release"
+  # shellcheck source=move-directories.sh
+  . "$here/move-directories.sh"
 
   commands=$(command_directory)
   check_machine
@@ -409,7 +429,7 @@ main() {
   fi
 
   umask 022
-  mkdir -p "$programs" "$common"
+  create_directories
   lock "$programs"
   # With this file, a package that upgrades itself waits for 'k8s upgrade' too.
   if [ -z "$turn" ] && [ -e "$programs/hold" ] && [ -L "$programs/current" ]; then
@@ -430,6 +450,7 @@ main() {
   export SNAP="$programs/$revision" SNAP_COMMON="$common"
   "$SNAP/hooks/post-refresh" || exit 1
   "$SNAP/hooks/install"
+  move_directories
   find_state
   if [ -d "$SNAP/images" ]; then
     mkdir -p "$common/images"
@@ -445,7 +466,7 @@ main() {
 
   if [ ! -d "$root/run/systemd/system" ]; then
     select_release "$revision"
-    old_releases | while IFS= read -r old; do rm -rf "$old"; done
+    old_releases | while IFS= read -r old; do delete_release "$old"; done
     echo "k8sd $version is installed, and starts with systemd."
     exit
   fi
@@ -465,7 +486,8 @@ main() {
     [ -n "$before" ] || fail "k8sd does not start. See 'journalctl -u k8sd', then repeat this command."
     go_back ||
       fail "neither k8sd $version nor the release before it, $before, starts. See 'journalctl -u k8sd', then repeat this command."
-    rm -rf "${programs:?}/$revision" "$copy"
+    delete_release "$programs/$revision"
+    rm -rf "$copy"
     fail "k8sd $version does not start. The release before it, $before, runs again."
   fi
   doubtful=$turn
@@ -479,7 +501,7 @@ main() {
   elif [ -n "$before" ] && "$SNAP/bin/k8s" local-node-status >/dev/null 2>&1 && is_older; then
     require_ready
   fi
-  old_releases | while IFS= read -r old; do rm -rf "$old"; done
+  old_releases | while IFS= read -r old; do delete_release "$old"; done
 
   echo "k8sd $version is installed."
   command=k8s

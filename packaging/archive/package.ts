@@ -109,7 +109,9 @@ async function installerFiles(): Promise<readonly Entry[]> {
   });
   return [
     script("install.sh", "packaging/archive/install.sh"),
-    script("uninstall.sh", "packaging/archive/uninstall.sh"),
+    ...["uninstall.sh", "move-directories.sh", "restore-links.sh"].map((name) =>
+      script(name, `packaging/archive/${name}`),
+    ),
     ...["install", "post-refresh", "remove"].map((hook) => script(`hooks/${hook}`, `snap/hooks/${hook}`)),
     ...(await Promise.all(completions)),
   ];

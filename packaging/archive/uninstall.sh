@@ -7,8 +7,13 @@ set -eu
 root=${DPKG_ROOT-}
 programs=$root/snap/k8s
 data=$root/var/snap/k8s
+# Where the links $programs and $data lead. See move-directories.sh.
+real_programs=$root/opt/k8sd
+real_data=$root/var/lib/k8sd
+restore_links=$root/etc/k8sd/restore-links.sh
 units=$root/etc/systemd/system
 shares=$root/usr/local/share
+here=$(cd "$(dirname "$0")" && pwd -P)
 export SNAP="$programs/current" SNAP_COMMON="$data/common"
 # Some shells of root lack the directories of iptables.
 export PATH="$PATH:/usr/sbin:/sbin"
@@ -22,7 +27,8 @@ usage() {
   cat <<'TEXT'
 Usage: sudo /snap/k8s/current/uninstall.sh [--yes]
 
-Removes this node from its cluster, and k8sd with its data from this machine. Snapshots of the cluster and volumes of Pods stay.
+Removes this node from its cluster, and k8sd with its data from this machine. Snapshots of the cluster, volumes of Pods and other
+files that k8sd did not create stay.
 
   --yes   do not ask
 TEXT
@@ -73,46 +79,59 @@ leave() {
   "$SNAP/bin/k8s" leave --force || left=
 }
 
-# Prints all mount points. findmnt would escape letters that the locale lacks.
-mounts() {
-  cut -d ' ' -f 5 /proc/self/mountinfo | LC_ALL=C sed 's/\\040/ /g; s/\\011/\t/g; s/\\134/\\/g'
-}
-
-# Prints the directory $1 without links, by which people move data to another disk.
-resolved() {
-  (cd "$1" 2>/dev/null && pwd -P) || echo "$1"
-}
-
-# Deletes the node's data. Snapshots of the cluster and volumes of Pods stay, because they may be the only copies.
-delete_data() {
-  top=$(resolved "$data") common=$(resolved "$SNAP_COMMON")
-  # What is mounted further down belongs to somebody else. -xdev only notices other disks.
-  set --
-  while IFS= read -r mount; do
-    case $mount in
-      "$common") ;;
-      "$top"/* | "$common"/*) set -- "$@" ! -path "$(printf '%s' "$mount" | LC_ALL=C sed 's/[][*?\\]/\\&/g')/*" ;;
-    esac
-  done <<MOUNTS
-$(mounts)
-MOUNTS
-  # Each start has its own disk, if there is one.
-  for directory in "$common" "$top"; do
-    [ ! -d "$directory" ] || LC_ALL=C find "$directory" -xdev -depth -mindepth 1 "$@" ! -path "$common/snapshots/*" \
-      ! -path "$common/rawfile-storage/*" ! -path "$directory/lost+found*" -delete 2>/dev/null || :
+remove_link_units() {
+  systemctl disable --quiet --now k8sd-links.path k8sd-links.service 2>/dev/null || :
+  for unit in k8sd-links.path k8sd-links.service; do
+    rm -f "$units/$unit" "$units/multi-user.target.wants/$unit" "$units/k8sd.service.wants/$unit"
   done
-  rmdir "$data" 2>/dev/null || :
-  name_rest "$common/snapshots" "Snapshots of the cluster"
-  name_rest "$common/rawfile-storage" "Volumes of Pods"
-  mounts | while IFS= read -r mount; do
-    case $mount in
-      "$top" | "$top"/* | "$common"/*) echo "A disk stays mounted at $mount. Unmount it if you do not need it." ;;
-    esac
+  for file in "$units"/k8s*.service.d/k8sd-links.conf "$restore_links"; do
+    rm -f "$file"
+    rmdir "${file%/*}" 2>/dev/null || :
   done
+  rmdir "$units/k8sd.service.wants" 2>/dev/null || :
 }
 
+# Names what is left in the directory $1, except for $2.
 name_rest() {
-  [ ! -d "$1" ] || [ -z "$(ls -A "$1")" ] || echo "$2 stay in $1. Delete them if you do not need them."
+  for path in "$1"/* "$1"/.[!.]*; do
+    case ${path##*/} in lost+found | "${2-}") continue ;; esac
+    [ ! -e "$path" ] || echo "$path stays, because k8sd did not create it."
+  done
+}
+
+name_disk() {
+  if cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF "$(realpath -m "$1")"; then
+    echo "A disk stays mounted at $1. Unmount it if you do not need it."
+  fi
+}
+
+# Removes the directory $1, or the link $1 and its directory $2. The link stays while it leads to files.
+remove_empty() {
+  name_disk "$1"
+  rmdir "$1" "$2" 2>/dev/null || :
+  [ ! -L "$1" ] || [ "$(realpath -m "$1")" != "$(realpath -m "$2")" ] || [ -n "$(ls -A "$1/" 2>/dev/null)" ] || rm "$1"
+}
+
+delete_data() {
+  sh "$here/node-data.sh" delete || echo "Not all data of k8sd in $SNAP_COMMON could be deleted." >&2
+  name_disk "$SNAP_COMMON"
+  rmdir "$SNAP_COMMON" 2>/dev/null || :
+  rm -f "$data/.k8sd-data"
+  name_rest "$data" common
+  remove_empty "$data" "$real_data"
+}
+
+delete_programs() {
+  rm -rf "$programs.moved" "$programs"/.new-* "$programs/.database" "$programs/.current" "$programs/copied"
+  for release in "$programs"/*; do
+    [ -e "$release/release" ] && [ ! -L "$release" ] || continue
+    # A half deleted release could not be recognised.
+    mv -T "$release" "$programs/.new-old"
+    rm -rf "$programs/.new-old"
+  done
+  rm -rf "$programs/current" "$programs/directories" "$programs/hold"
+  name_rest "$programs"
+  remove_empty "$programs" "$real_programs"
 }
 
 main() {
@@ -126,6 +145,7 @@ main() {
   [ "$(id -u)" = 0 ] || fail "the user $(id -un) is not root. Use 'sudo $0'."
   [ ! -e "$units/snap.k8s.k8sd.service" ] || fail "it is the snap k8s. Use 'sudo snap remove k8s'."
 
+  [ ! -e "$restore_links" ] || sh "$restore_links"
   if [ ! -e "$programs" ]; then
     echo "k8sd is not installed."
     exit 0
@@ -140,6 +160,7 @@ main() {
   fi
 
   for service in k8sd.service $(services); do rm -f "$units/$service" "$units/multi-user.target.wants/$service"; done
+  remove_link_units
   systemctl daemon-reload
   systemctl reset-failed 'k8s*' 2>/dev/null || :
 
@@ -149,13 +170,11 @@ main() {
     if [ "$link" = "$root/usr/bin/k8s" ] && [ -e "$root/usr/lib/k8sd" ]; then continue; fi
     case $(readlink "$link") in /snap/k8s/*) rm -f "$link" ;; esac
   done
-  # Directories that the installation created. The deepest ones come last.
-  if [ -e "$programs/directories" ]; then
-    sort -r "$programs/directories" | while IFS= read -r directory; do rmdir "$directory" 2>/dev/null || :; done
-  fi
-
+  created=$(cat "$programs/directories" 2>/dev/null) || :
   delete_data
-  rm -rf "$programs"
+  delete_programs
+  # Directories that the installation created. The deepest ones sort last.
+  echo "$created" | sort -r | while IFS= read -r directory; do rmdir "$directory" 2>/dev/null || :; done
   # snapd needs both directories.
   [ -d "$root/var/lib/snapd" ] || rmdir "$root/snap" "$root/var/snap" 2>/dev/null || :
   echo "k8sd is uninstalled."

@@ -96,6 +96,7 @@ async function ownFiles(repository: string, node: StageOptions["node"]): Promise
     // Clients and people call them by these paths.
     { to: "k8s/hack/init.sh", copyOf: join(repository, "snap/hack/init.sh"), mode: 0o755 },
     { to: "k8s/scripts/inspect.sh", copyOf: join(repository, "snap/hack/inspect.sh"), mode: 0o755 },
+    { to: "node-data.sh", copyOf: join(repository, "packaging/archive/node-data.sh"), mode: 0o755 },
     { to: "systemd/k8sd.service", copyOf: join(repository, "snap/systemd/k8sd.service"), mode: 0o644 },
     ...(await filesBelow(join(repository, configurations))).map((path) => ({
       to: `etc/configurations/${path}`,

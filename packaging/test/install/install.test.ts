@@ -218,7 +218,7 @@ describe("install.sh", () => {
     const missing = await runThere(`${readOnly(join(root, "usr"))}; ${folder}/install.sh`);
     expect(missing).toMatchObject({ exitCode: 0, stderr: "" });
     expect(missing.stdout).toContain("'sudo /snap/k8s/current/bin/k8s bootstrap'");
-    await rm(join(root, "snap"), { recursive: true });
+    for (const path of ["snap", "opt/k8sd"]) await rm(join(root, path), { recursive: true });
     const { exitCode, stderr } = await runThere(`${readOnly(root)}; ${folder}/install.sh`);
     expect(exitCode).toBe(1);
     expect(stderr).toContain(

@@ -24,7 +24,7 @@ export const daemon = {
  * That of "broken-newer" also changes the database, so that no other release can read it.
  */
 export async function createMachine(): Promise<void> {
-  for (const directory of ["run/systemd/system", "etc/systemd/system", "usr/local/bin"]) {
+  for (const directory of ["run/systemd/system", "etc/systemd/system", "usr/local/bin", "opt"]) {
     await mkdir(join(root, directory), { recursive: true });
   }
   await writeFile(join(base, "status"), "Error: The node is not part of a Kubernetes cluster.\n");
@@ -54,7 +54,11 @@ esac`,
   await writeFile(database, "older\n");
   daemon.refusals = 0;
   server = createServer(async (_request, answer) => {
-    const broken = (await current()).startsWith("broken") || (await readFile(database, "utf8")) === "newer\n";
+    // The mounts of a test's own namespace hide these files from this process.
+    const [used, schema] = await Promise.all(
+      [current(), readFile(database, "utf8")].map((read) => read.catch(() => "")),
+    );
+    const broken = used?.startsWith("broken") || schema === "newer\n";
     answer.writeHead(broken || daemon.refusals-- > 0 ? 503 : 200).end();
   }).listen(join(state, "control.socket"));
 }
@@ -105,11 +109,28 @@ esac`,
   return folder;
 }
 
+/** Installs a release in the layout of k8sd 0.1, with real directories in /snap and /var/snap. */
+export async function installInSnapDirectories(revision: string): Promise<void> {
+  const folder = await release(revision);
+  await mkdir(join(root, "snap/k8s"), { recursive: true });
+  await cp(folder, join(root, "snap/k8s", revision), { recursive: true, verbatimSymlinks: true });
+  await symlink(revision, join(root, "snap/k8s/current"));
+  await put("var/snap/k8s/common/args/k8sd", "etc/systemd/system/k8sd.service");
+}
+
+/** Creates files below the root, each with its path as its content. */
+export async function put(...paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    await mkdir(dirname(join(root, path)), { recursive: true });
+    await writeFile(join(root, path), path);
+  }
+}
+
 export function run(script: string, ...argv: string[]) {
   const env = { DPKG_ROOT: root, PATH: `${join(base, "tools")}:${process.env.PATH}` };
   return execa(script, argv, { env, reject: false, input: "" });
 }
 
 export async function files(): Promise<readonly string[]> {
-  return (await readdir(root, { recursive: true })).filter((path) => !path.includes("var/lib/k8sd")).toSorted();
+  return (await readdir(root, { recursive: true })).toSorted();
 }

@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, readlink, rename, symlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { createPaths } from "../../../packages/k8sd/src/core/host/paths.ts";
 import {
   base,
   canMount,
@@ -8,6 +9,7 @@ import {
   current,
   files,
   program,
+  put,
   release,
   removeMachine,
   root,
@@ -96,6 +98,46 @@ describe("uninstall.sh", () => {
       "snapshots",
       "snapshots/data",
     ]);
+  });
+
+  test("keeps and names the files of users in any directory, also in those of k8sd", async () => {
+    await run(join(await release("one"), "install.sh"));
+    const common = "var/snap/k8s/common";
+    const directories = ["default-storage", "backups", "var/lib/volumes", "var/lib/etcd/my [old] backups", ".hidden"];
+    const single = [
+      "var/lib/k8sd/state/a.k8s-snapshot",
+      "args/conf.d/encryption.yaml",
+      "images/shop.tar",
+      "etc/ca.crt",
+    ];
+    const named = [
+      ...[...directories, ...single].map((path) => join(common, path)),
+      "snap/k8s/notes",
+      "var/snap/k8s/x",
+    ];
+    const theirs = named.map((path) => (/\.(k8s-snapshot|yaml|tar|crt)$/.test(path) ? path : `${path}/pvc-2/data`));
+    const ours = ["var/lib/etcd/data/member/db", "var/lib/k8s-datastore.before-epoch-2/datastore.db", "args/kubelet"];
+    await put(...theirs, ...ours.map((path) => join(common, path)));
+    await run(join(await release("two"), "install.sh"));
+    const { stdout, stderr } = await run(join(root, "snap/k8s/current/uninstall.sh"), "--yes");
+    expect(stderr).toBe("");
+    for (const path of named) expect(stdout).toContain(`${join(root, path)} stays, because k8sd did not create it.`);
+    const found = await run("find", join(root, "snap/k8s/"), join(root, "var/snap/k8s/"), "!", "-type", "d");
+    expect(found.stdout.split("\n").toSorted()).toEqual(theirs.map((path) => join(root, path)).toSorted());
+  });
+
+  test("knows each path that the daemon has below its data", async () => {
+    await run(join(await release("one"), "install.sh"));
+    const snapCommon = "var/snap/k8s/common";
+    const { supervisor, ...paths } = createPaths({ root: "/", snap: "/", snapCommon });
+    const all = [...Object.values(paths), supervisor.processes, supervisor.logs]
+      .filter((path) => typeof path === "string")
+      .filter((path) => path.startsWith(`${snapCommon}/`) && path !== paths.controlSocket);
+    const marks = Object.entries(paths).flatMap(([name, path]) => (name.endsWith("Mark") ? [path] : []));
+    const isFile = (path: string) => marks.includes(path) || /\.\w{2,}$|token$|url$/.test(basename(path));
+    for (const path of all) await (isFile(path) ? put(path) : mkdir(join(root, path), { recursive: true }));
+    const { stdout } = await run(join(root, "snap/k8s/current/uninstall.sh"), "--yes");
+    expect(stdout).toBe("k8sd is uninstalled.");
   });
 
   test.skipIf(!canMount)("empties a disk that is mounted at its data", async () => {

@@ -1,5 +1,5 @@
-import { mkdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { mkdir, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
 import { tuningHeader } from "../../../packages/k8sd/src/core/host/sysctl-plan.ts";
@@ -62,7 +62,7 @@ test("the remove hook unmounts the disks of the package, deepest first, and name
     rmdir: "",
     sysctl: "",
     findmnt: `printf '%s\\n' / '${common}-other' '${etcd}' '${busy}' '${inner}'`,
-    umount: `echo "$1"; [ "$1" != '${busy}' ]`,
+    umount: `[ "$1" != --lazy ] && echo "$1" && [ "$1" != '${busy}' ]`,
   };
   await mkdir(bin);
   await mkdir(common);
@@ -75,4 +75,35 @@ test("the remove hook unmounts the disks of the package, deepest first, and name
   expect([exitCode, stdout.split("\n")]).toEqual([0, [inner, etcd, busy]]);
   expect(stderr).toContain(`Cannot unmount ${busy}. `);
   expect(stderr).not.toContain(`Cannot unmount ${etcd}`);
+});
+
+test("the remove hook moves the files of users out of the directory that snapd deletes", async () => {
+  await using node = await temporaryNode();
+  const [bin, snap, common] = ["bin", "package", "var/snap/k8s/common"].map((name) => join(node.base, name)) as [
+    string,
+    string,
+    string,
+  ];
+  const theirs = ["default-storage/pvc-2/data", "snapshots/a.k8s-snapshot", "var/lib/etcd/backups/b.k8s-snapshot"];
+  const ours = ["args/kubelet", "var/lib/etcd/data/db"];
+  for (const directory of [bin, snap]) await mkdir(directory);
+  for (const path of [...theirs, ...ours]) {
+    await mkdir(dirname(join(common, path)), { recursive: true });
+    await writeFile(join(common, path), "");
+  }
+  // The hook finds no program that deletes, so it changes nothing on this machine.
+  for (const name of ["rm", "sysctl", "findmnt", "logger"])
+    await writeFile(join(bin, name), "#!/bin/sh\n", { mode: 0o755 });
+  await writeFile(join(bin, "rmdir"), "#!/bin/sh\nfalse\n", { mode: 0o755 });
+  for (const name of ["cut", "date", "dirname", "mkdir", "mv", "sed", "sort"]) {
+    await symlink(`/usr/bin/${name}`, join(bin, name));
+  }
+  await symlink(join(hooks, "../../packaging/archive/node-data.sh"), join(snap, "node-data.sh"));
+  const env = { PATH: bin, SNAP: snap, SNAP_COMMON: common };
+  const { stderr } = await execa(join(hooks, "remove"), { extendEnv: false, env });
+  const [name = ""] = await readdir(join(node.base, "var/lib/k8sd"));
+  const refuge = join(node.base, "var/lib/k8sd", name);
+  expect(stderr).toContain(`${common}/default-storage is now ${refuge}/default-storage`);
+  expect(await readdir(refuge, { recursive: true })).toEqual(expect.arrayContaining(theirs));
+  expect(await readdir(common, { recursive: true })).toEqual(expect.arrayContaining(ours));
 });

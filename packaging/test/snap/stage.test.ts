@@ -24,6 +24,7 @@ beforeEach(async () => {
   await mkdir(join(repository, "packages/cli/dist/k8s"), { recursive: true });
   await mkdir(join(repository, "packages/apiserver-proxy/dist"), { recursive: true });
   await cp(join(real, "snap"), join(repository, "snap"), { recursive: true });
+  await cp(join(real, "packaging/archive"), join(repository, "packaging/archive"), { recursive: true });
   await symlink(join(real, "node_modules"), join(repository, "node_modules"));
   await symlink(join(real, "packages/k8sd/node_modules"), join(repository, "packages/k8sd/node_modules"));
   for (const file of [

@@ -78,6 +78,7 @@ describe.skipIf(reason !== undefined)("the removal of the package without 'k8s l
     await host.run("systemctl", "stop", "k8sd", "k8s-*");
     const hook = await readFile(join(import.meta.dirname, "../../../snap/hooks/remove"), "utf8");
     await host.writeFile("/run/remove", hook, 0o755);
+    await host.writeFile("/var/snap/k8s/common/default-storage/pvc-2/data", "precious");
     const snap = ["SNAP=/snap/k8s/current", "SNAP_COMMON=/var/snap/k8s/common"];
     const { exitCode, stderr } = await host.tryRun(["env", ...snap, "/run/remove"], { timeoutMs: 300_000 });
     expect(exitCode, stderr).toBe(0);
@@ -87,7 +88,9 @@ describe.skipIf(reason !== undefined)("the removal of the package without 'k8s l
     for (const part of ["containers", "network", "containerd", "files"]) {
       expect(await k8s(host, ["x-cleanup", part])).toMatchObject({ exitCode: 0 });
     }
-    await host.run("rm", "/run/remove");
+    const volume = await host.run("sh", "-c", "cat /var/lib/k8sd/removed-snap-*/default-storage/pvc-2/data");
+    expect(volume.stdout).toBe("precious");
+    await host.run("rm", "-r", "/run/remove", "/var/lib/k8sd");
     await host.run("sh", "-c", "rm -rf /var/snap/k8s /etc/systemd/system/k8s* /etc/systemd/system/*.wants/k8s*");
     await host.run("systemctl", "daemon-reload");
     await host.tryRun(["systemctl", "reset-failed", "k8s*"]);

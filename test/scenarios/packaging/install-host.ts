@@ -118,6 +118,8 @@ export async function untouched({ host, traces }: InstallHost): Promise<Untouche
 /** Uninstalls k8sd, and compares the machine with its state before the installation. */
 export async function uninstallsWithoutTrace({ host, traces }: InstallHost, before: Untouched): Promise<void> {
   await host.run("rm", "-rf", "/root/k8sd");
+  // The archives of `giveImages` belong to the user, and would stay.
+  await host.run("sh", "-c", "[ -d /snap/k8s/current/images ] || rm -f /var/snap/k8s/common/images/*.tar");
   const uninstall = ["/snap/k8s/current/uninstall.sh", "--yes"];
   const { exitCode, stdout, stderr } = await host.tryRun(uninstall, { timeoutMs: 300_000 });
   expect(exitCode, stderr).toBe(0);

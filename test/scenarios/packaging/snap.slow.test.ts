@@ -145,6 +145,8 @@ describe.skipIf(reason !== undefined)("the snap", () => {
     await snap(a, "remove", "--purge", "k8s");
     // The audit log of the DISA STIG settings belongs to the administrator.
     await a.host.run("rm", "-rf", "/root/.kube", "/var/log/kubernetes");
+    // So do the image archives, which the hook has moved out of snapd's way.
+    for (const { host } of [a, b]) await host.run("sh", "-ec", "ls /var/lib/k8sd/*/images/*.tar; rm -r /var/lib/k8sd");
     const left = async () => {
       const found = await Promise.all([...untouched].map(([{ host }, before]) => scanHost(host, before)));
       return found.map((lines) => lines.filter((line) => !ofSnapd.test(line) && line !== ofTimedated));

@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { execa } from "execa";
@@ -21,6 +21,8 @@ export interface ReleaseHostOptions {
   readonly flags?: readonly string[];
   /** Environment variables of the daemon, for example for fault points. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Keeps the real directories in /snap and /var/snap, as k8sd 0.1 did. */
+  readonly inSnapDirectories?: boolean;
 }
 
 /** A host on which `install.sh` has installed a release. */
@@ -31,6 +33,7 @@ export async function createReleaseHost({
   version,
   flags = [],
   env = {},
+  inSnapDirectories = false,
 }: ReleaseHostOptions): Promise<Host> {
   // The host's /usr/local, because the rest of its /usr is read-only.
   const local = await mkdtemp(join(tmpdir(), "k8sd-local-"));
@@ -49,6 +52,8 @@ export async function createReleaseHost({
     await mkdir(images, { recursive: true });
     for (const archive of staged.images) await cp(archive, join(images, basename(archive)));
     await stageRelease(host, staged.snap, version);
+    const mover = join(host.root, "snap/k8s", version, "move-directories.sh");
+    if (inSnapDirectories) await appendFile(mover, "move_directories() { :; }\n");
     await host.run(`/snap/k8s/${version}/install.sh`);
     await waitForDaemon(host);
     return Object.assign(host, {
@@ -82,7 +87,7 @@ export async function stageRelease(host: Host, snap: string, version: string): P
     await execa("cp", ["-a", snap, folder]);
   });
   await mkdir(join(folder, "hooks"));
-  for (const script of ["install.sh", "uninstall.sh"])
+  for (const script of ["install.sh", "uninstall.sh", "move-directories.sh", "restore-links.sh"])
     await cp(join(repository, "packaging/archive", script), join(folder, script));
   for (const hook of await readdir(join(repository, "snap/hooks"))) {
     await cp(join(repository, "snap/hooks", hook), join(folder, "hooks", hook));
