@@ -175,7 +175,7 @@ function filesPage(): string {
   return [
     "# Files and services",
     note,
-    "`$SNAP` is `/snap/k8s/current` and `$SNAP_COMMON` is `/var/snap/k8s/common`.",
+    "`$SNAP` is `/snap/k8s/current` and `$SNAP_COMMON` is `/var/snap/k8s/common`. Without the snap, they are\n[in `/opt/k8sd` and `/var/lib/k8sd`](../install.md#directories).",
     "",
     table(
       ["path", "content"],

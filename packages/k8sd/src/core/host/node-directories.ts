@@ -16,6 +16,8 @@ export interface NodeDirectory {
 
 const ofUsers = /\.(k8s-snapshot|ya?ml)$/;
 const any = /^/;
+/** A copy that was killed before it had its mode and name. */
+const unfinishedPlugin = /\.tmp-[\da-f]{12}$/;
 /** Tells k8sd's copies of the CNI plugins from those of other tools, which install theirs for all users. */
 export const pluginMode = 0o700;
 
@@ -40,7 +42,7 @@ export function nodeDirectories(paths: Paths) {
     },
     podLogs: { path: paths.podLogs, subdirectories: /^[^_]+_[^_]+_[\da-f-]{32,36}$/ },
     containerLogs: { path: paths.containerLogs },
-    cniBin: { path: paths.cniBin, files: isOwnPlugin },
+    cniBin: { path: paths.cniBin, files: async (path) => unfinishedPlugin.test(path) || isOwnPlugin(path) },
     cniState: { path: paths.cniState, subdirectories: /^(networks|results)$/ },
     containerdRoot: { path: rootDir, subdirectories: /^(io\.containerd\..*|tmpmounts|damaged-.*)$/ },
     containerdState: { path: stateDir, subdirectories: any, files: any },

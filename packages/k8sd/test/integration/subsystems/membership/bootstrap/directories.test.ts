@@ -144,6 +144,7 @@ describe("a node that leaves", () => {
       join(pki, "etcd/ca.key"),
       join(pki, "ca.key"),
       spec.paths.kubeconfig.admin,
+      join(cniBin, "bridge.tmp-0a1b2c3d4e5f"),
     ];
     await put(...theirs, ...ours);
     await steps["create-directories"].undo?.(step, context);
