@@ -55,9 +55,9 @@ describe.skipIf(reason !== undefined)("an image that is rebuilt under one tag", 
       await imports();
       expect(await tagOn(founder), version).toContain(latest);
     }
-    const { stdout } = await founder.run("k8s", "images", "list");
-    expect(stdout.match(/shop\.tar .* \d{4}-\d\d-\d\dT/g), stdout).toHaveLength(2);
-    expect(stdout).toContain(`${name} (replaced)`);
+    const list = async () => (await founder.run("k8s", "images", "list")).stdout;
+    await expect.poll(async () => (await list()).match(/shop\.tar .* \d{4}-\d\d-\d\dT/g)).toHaveLength(2);
+    expect(await list()).toContain(`${name} (replaced)`);
     await joins(worker, "w1", await joinToken(founder, "w1", "--worker"));
     const settled = async () => (await founder.run("k8s", "images", "list")).stdout.match(/2 imported/g)?.length;
     await expect.poll(settled, soon).toBe(2);

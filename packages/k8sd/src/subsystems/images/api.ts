@@ -14,7 +14,7 @@ import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import { archiveName } from "./import-images.ts";
 import { planImport, sharedPath } from "./plan.ts";
 import { currentProgress, isDone } from "./progress.ts";
-import { createImageArchives, replacedImages } from "./records.ts";
+import { createImageArchives, isSuperseded, replacedImages } from "./records.ts";
 
 export interface ImagesDeps extends Pick<NodeContext, "connections" | "member"> {
   readonly paths: Pick<Paths, "sharedImages">;
@@ -112,8 +112,13 @@ export function createImagesApi(deps: ImagesDeps) {
       }
       const records = createImageArchives(await datastore());
       await records.report({ id, archives }, signal);
+      let all = await records.list(signal);
+      if (all.some((archive) => isSuperseded(archive, all))) {
+        await records.removeSuperseded(signal);
+        all = await records.list(signal);
+      }
       return {
-        archives: (await records.list(signal)).map((archive) => ({
+        archives: all.map((archive) => ({
           id: archive.id,
           bytes: archive.bytes,
           architectures: [...(archive.architectures ?? [])],

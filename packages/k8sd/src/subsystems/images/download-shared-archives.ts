@@ -77,7 +77,13 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
       ),
     );
     const archives = Object.fromEntries(states);
-    wanted = (await deps.report({ archives }, signal)).archives;
+    const answer = await deps.report({ archives }, signal).catch((error: unknown) => {
+      // A control plane of an earlier release refuses the time of an import.
+      if (!isKind(error, "invalid")) throw error;
+      const untimed = states.map(([id, { "imported-at": _time, ...progress }]) => [id, progress]);
+      return deps.report({ archives: Object.fromEntries(untimed) }, signal);
+    });
+    wanted = answer.archives;
     deps.state.shared = new Map(
       wanted.filter(isForNode).map((archive) => [nameOf(archive), archive["imported-at"] ?? 0]),
     );

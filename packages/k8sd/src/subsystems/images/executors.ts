@@ -3,7 +3,7 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { AppError, errorText } from "@k8sd/lib/app-error.ts";
+import { AppError } from "@k8sd/lib/app-error.ts";
 import { sizeIfThere } from "@k8sd/lib/read-file.ts";
 import { ensureDirectory, syncDirectory } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
@@ -17,7 +17,7 @@ import { readImageArchive } from "./image-archive.ts";
 import { copyPath, type ImportInput, type ImportStep, sharedPath } from "./plan.ts";
 import { createImageArchives, type ImageArchive } from "./records.ts";
 
-export interface ImportDeps extends Pick<NodeContext, "connections" | "log" | "now"> {
+export interface ImportDeps extends Pick<NodeContext, "connections" | "now"> {
   readonly host: Pick<Host, "paths" | "preflight">;
 }
 
@@ -112,18 +112,6 @@ export function createImportExecutors(deps: ImportDeps): Executors<ImportStep, I
       },
       // The answer to the write may have been lost.
       undo: async (_step, context) => (await records()).undo(context.input.id, context.signal),
-    },
-
-    "remove-superseded": {
-      run: async (_step, { signal }) => {
-        try {
-          await (await records()).removeSuperseded(signal);
-        } catch (error) {
-          signal.throwIfAborted();
-          // The import has succeeded. The next one tries again.
-          deps.log.warn({ error: errorText(error) }, "Cannot remove superseded archives");
-        }
-      },
     },
   };
 

@@ -9,11 +9,7 @@ export interface ImportInput {
   readonly name?: string | undefined;
 }
 
-export type ImportStep =
-  | Bare<"read-archives">
-  | Bare<"copy-archives">
-  | Bare<"share-archives">
-  | Bare<"remove-superseded">;
+export type ImportStep = Bare<"read-archives"> | Bare<"copy-archives"> | Bare<"share-archives">;
 
 export const importImagesOperation = operationType<ImportStep, ImportInput>("import-images");
 
@@ -37,7 +33,6 @@ export function planImport(input: ImportInput, requestId: string): Plan<ImportSt
       { kind: "read-archives", title: "Read the archives and check free disk space", args: null },
       { kind: "copy-archives", title: "Copy the archives", args: null },
       { kind: "share-archives", title: "Offer them to all nodes", args: null },
-      { kind: "remove-superseded", title: "Remove superseded archives", args: null },
     ],
     commit: 2,
     commitsElsewhere: true,

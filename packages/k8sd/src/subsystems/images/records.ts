@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ArchiveProgress } from "@k8sd/api-types";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { createLedgerStore, type Write } from "../../core/ledger/store.ts";
+import { currentProgress } from "./progress.ts";
 
 /** An archive of container images that all nodes import. */
 export interface ImageArchive {
@@ -43,6 +44,11 @@ export function replacedImages(archive: ImageArchive, all: readonly ImageArchive
     const covered = others.flatMap(({ architectures = [] }) => architectures);
     return others.length > 0 && (archive.architectures ?? []).every((each) => covered.includes(each));
   });
+}
+
+/** An archive of unknown architectures may be the only one that some nodes can run. */
+export function isSuperseded(archive: ImageArchive, all: readonly ImageArchive[]): boolean {
+  return (archive.architectures ?? []).length > 0 && replacedImages(archive, all).length === archive.images.length;
 }
 
 /** The image archives of the cluster, and how far each node is with them. */
@@ -92,12 +98,14 @@ export function createImageArchives(datastore: Pick<Datastore, "range" | "txn">)
 
     remove: (id: string, signal: AbortSignal): Promise<void> => store.write([writeOf(id, undefined)], signal),
 
-    /** Removes the archives whose images are all in later ones. */
+    /** Removes the archives whose images are all in later ones that a node has imported. */
     removeSuperseded: async (signal: AbortSignal): Promise<void> => {
-      const all = await stored(signal);
-      const archives = all.map(({ value }) => value);
+      const [all, reports] = await Promise.all([stored(signal), store.list<NodeReport>(reportsPrefix, signal)]);
+      const isImported = (archive: ImageArchive): boolean =>
+        reports.some(({ value }) => currentProgress(archive, value.archives[archive.id])?.state === "imported");
       for (const seen of all) {
-        if (replacedImages(seen.value, archives).length < seen.value.images.length) continue;
+        const usable = all.map(({ value }) => value).filter((each) => each === seen.value || isImported(each));
+        if (!isSuperseded(seen.value, usable)) continue;
         const write = writeOf(seen.value.id, undefined);
         // The guard spares an archive that another control plane has just imported again.
         await store.swap([{ key: write.key, seen }], [write], signal);

@@ -71,7 +71,7 @@ async function createMember(name: string, architectures = [ownArchitecture]) {
   const runner = createRunner({ journal, log: pino({ level: "silent" }), now: cluster.now });
   runner.register(importImagesOperation, {
     input: storedAsIs(),
-    executors: createImportExecutors({ host, connections, log: pino({ level: "silent" }), now: cluster.now }),
+    executors: createImportExecutors({ host, connections, now: cluster.now }),
   });
   const images = createImagesApi({
     connections,
@@ -155,22 +155,33 @@ test("the latest import of a tag is the last for every node, and an archive with
   const both = build("both", { alsoNamed: ["registry.test/db:1"] });
   await n1.importAs("both.tar", both);
   for (const version of ["1", "2", "3", "2"]) await n1.importAs(`${version}.tar`, build(version));
+  const follower = n1.follow(undefined);
+  for (let round = 0; round < 2; round++) await follower.reconcile(signal());
+  // containerd may still reject the latest one.
+  expect(await listed()).toHaveLength(4);
+  await n1.importAll();
+  await follower.reconcile(signal());
   expect(await listed()).toEqual([
     ["both.tar", [name]],
     ["2.tar", []],
   ]);
-  const follower = n1.follow(undefined);
-  await follower.reconcile(signal());
-  await n1.importAll();
-  await follower.reconcile(signal());
   const ids = (await n1.images.list(signal())).archives.map(({ id }) => `shared/${id}.tar`);
   expect([...(n1.state.shared?.keys() ?? [])]).toEqual(ids);
   expect(await readdir(n1.paths.sharedImages)).toHaveLength(2);
 
   await n1.importAs("again.tar", both);
-  expect(await statesOf(n1)).toEqual([["again.tar", "n1 waiting"]]);
+  expect((await statesOf(n1)).at(-1)).toEqual(["again.tar", "n1 waiting"]);
   for (let round = 0; round < 2; round++) expect(await follower.reconcile(signal())).toBe(1_000);
-  expect(await statesOf(n1)).toEqual([["again.tar", "n1 importing"]]);
+  expect((await statesOf(n1)).at(-1)).toEqual(["again.tar", "n1 importing"]);
+});
+
+test("an archive of an earlier release stays, because its architecture is not recorded", async () => {
+  const records = createImageArchives((await createMember("n1")).datastore);
+  const old = { id: "old", name: "old", bytes: 1, images: [name] };
+  await records.add([old, { ...old, id: "new", architectures: ["arm64"] }], { operation: "import", now: 1 }, signal());
+  await records.report({ id: "n1", archives: { new: { state: "imported" } } }, signal());
+  await records.removeSuperseded(signal());
+  expect((await records.list(signal())).map(({ id }) => id)).toEqual(["old", "new"]);
 });
 
 test("the undo of an import puts a known archive back in its place", async () => {
