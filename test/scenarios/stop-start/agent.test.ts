@@ -36,5 +36,9 @@ describe.skipIf(reason !== undefined)("k8s stop", () => {
     await becomesReady(host);
     expect(await k8s(host, ["get-join-token", "n2"])).toMatchObject({ exitCode: 0 });
     expect((await k8s(host, ["audit"])).stdout).toMatch(/node\.stop/);
+
+    // As a release without these commands does after a rollback.
+    await host.run("sh", "-ec", "k8s stop; systemctl start k8s-k8s-datastore; systemctl restart k8sd");
+    await becomesReady(host);
   });
 });

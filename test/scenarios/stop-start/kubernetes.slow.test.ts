@@ -24,7 +24,11 @@ const database = {
         name: "database",
         image: webImage,
         imagePullPolicy: "IfNotPresent",
-        command: ["sh", "-c", "trap 'sleep 3; echo saved > /data/state; exit' TERM; httpd -f -p 80 -h /www & wait"],
+        command: [
+          "sh",
+          "-c",
+          "trap 'echo saving; sleep 3; echo saved > /data/state; exit' TERM; httpd -f -p 80 -h /www & wait",
+        ],
         volumeMounts: [{ name: "data", mountPath: "/data" }],
       },
     ],
@@ -72,11 +76,14 @@ describe.skipIf(reason !== undefined)("k8s stop and k8s start", () => {
     expect(await members(n1)).toEqual({ n1: "active", w1: "active" });
     await isStopped(w1);
 
+    // Containers outlive their runtime.
+    await n1.run("systemctl", "stop", "k8s-containerd");
     await stops(n1);
     for (const host of [w1, n1]) expect(await k8s(host, ["start"])).toMatchObject({ exitCode: 0 });
     for (const host of [n1, w1]) await becomesReady(host);
     await expect.poll(podReady, { interval: 1_000 }).toBe("True");
     await fetches(n1, "client", await fieldOf(n1, "pod", "database", ".status.podIP"), "database");
+    expect(await kubectl(n1, "logs", "database", "--previous")).toBe("saving\n");
     await expect.poll(() => statusText(n1), { interval: 3_000 }).not.toContain("stopped");
   });
 });
