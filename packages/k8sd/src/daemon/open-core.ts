@@ -23,6 +23,7 @@ import { storedNode } from "../core/node/stored-node.ts";
 import { createAudit } from "../core/node-db/audit.ts";
 import { createIdentityStore } from "../core/node-db/identity.ts";
 import { createJournal } from "../core/node-db/journal.ts";
+import { removeDamagedNodeDbs } from "../core/node-db/rebuild-node-db.ts";
 import { createRosterStore } from "../core/node-db/roster-store.ts";
 import { createFaultPoints } from "../core/operations/fault-points.ts";
 import { createRunner } from "../core/operations/runner.ts";
@@ -117,6 +118,7 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
       cluster.config.forget();
       await rm(paths.sharedImages, { recursive: true, force: true });
       await forgetSpareKeys(paths);
+      await removeDamagedNodeDbs(paths.nodeDb);
       await adopt();
     },
   };

@@ -1,5 +1,5 @@
-import { rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { readdir, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { errorCode } from "@k8sd/lib/app-error.ts";
 import { exists, sizeIfThere } from "@k8sd/lib/read-file.ts";
 import { syncDirectory } from "@k8sd/lib/write-file.ts";
@@ -17,6 +17,12 @@ export interface LostNodeDb {
 }
 
 const suffixes = ["-shm", "-wal", ""];
+
+/** Deletes the damaged databases that were kept, which contain the node's record and may contain secrets. */
+export async function removeDamagedNodeDbs(file: string): Promise<void> {
+  const kept = (await readdir(dirname(file))).filter((name) => name.startsWith(`${basename(file)}.damaged-`));
+  for (const name of kept) await rm(join(dirname(file), name), { force: true });
+}
 
 /**
  * Moves a damaged database aside, and creates one from the copy of the record. A crash at any point leaves the database missing or

@@ -1,4 +1,4 @@
-import { rename } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
@@ -31,8 +31,8 @@ export function repairNodeFiles({ self, isBusy, log }: NodeFilesDeps): Controlle
       if (isBusy()) return busyMs;
       const node = self();
       for (const path of await findCutOff(node)) {
-        log.warn({ path }, "Moving a file aside that is cut off");
-        await rename(path, `${path}.damaged`);
+        log.warn({ path }, "Deleting a file that is cut off, so that it is issued again");
+        await rm(path, { force: true });
       }
       for (const file of extraConfigFiles(node.spec)) {
         if (!isBlank(await readRaw(file.path)) || isBlank(String(file.content))) continue;
