@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import Database from "better-sqlite3";
 import { newStoreState } from "../mvcc/store-state.ts";
@@ -74,7 +75,10 @@ export function openDatabases(file: string, initialRevision: number): Databases 
     };
     return { db, reader, close };
   } catch (error) {
+    const hadLog = existsSync(`${file}-wal`);
     db.close();
+    // SQLite deletes a log only after it has copied it to the database.
+    if (hadLog && !existsSync(`${file}-wal`)) forgetLogSize(file);
     lock.close();
     throw error;
   }
