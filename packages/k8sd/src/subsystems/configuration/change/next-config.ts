@@ -122,7 +122,7 @@ function refuseLostEncryption(before: ClusterConfig, after: ClusterConfig): void
     {
       field: "annotations",
       remedy:
-        "To add arguments and keep the others, run 'k8s set args.kube-apiserver+=ARGUMENTS'. To switch the encryption off, make 'identity' the first provider of that file, rewrite all Secrets, and repeat this change with --force (API: \"force\": true).",
+        "To add arguments and keep the others, run 'k8s set args.kube-apiserver+=ARGUMENTS'. To switch the encryption off, make 'identity' the first provider of that file, rewrite all Secrets, and repeat this change with --force (API: \"force\": true). If kube-apiserver never started with that file, --force alone is enough.",
     },
   );
 }
