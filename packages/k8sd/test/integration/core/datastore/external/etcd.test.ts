@@ -8,6 +8,7 @@ import {
   startEngine,
   temporaryFolder,
 } from "../../../../../../datastore/test/support/engine-process.ts";
+import { freePorts } from "../../../../../../datastore/test/support/free-ports.ts";
 import { always } from "../../../../../../datastore/test/support/writes.ts";
 import { externalProblems } from "../../../../../src/core/datastore/external/etcd.ts";
 
@@ -44,10 +45,11 @@ describe("an external datastore", () => {
   });
 
   test("is rejected with every server that does not answer", async () => {
-    const problems = await check(["https://127.0.0.1:1", ...only(0), "https://127.0.0.1:2"]);
+    const [first, second] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`) as [string, string];
+    const problems = await check([first, ...only(0), second]);
     expect(problems.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/server https:\/\/127\.0\.0\.1:1 cannot be used: .*ECONNREFUSED/),
-      expect.stringMatching(/server https:\/\/127\.0\.0\.1:2 cannot be used: .*ECONNREFUSED/),
+      expect.stringMatching(`server ${first} cannot be used: .*ECONNREFUSED`),
+      expect.stringMatching(`server ${second} cannot be used: .*ECONNREFUSED`),
     ]);
   });
 
