@@ -13,6 +13,12 @@ type Injector = (host: Host, target: string, cluster: Cluster) => Promise<EndFau
 
 const filler = `${dataDisk}/filler`;
 const stallSeconds = 8;
+/** A datastore accepts writes on a full disk until its files have to grow. The status does not wait for that. */
+const useUpReserve = `
+head -c 700000 /dev/urandom > /root/ballast
+for _ in $(seq 100); do
+  k8s kubectl create configmap "ballast-$(date +%s%N)" -n kube-public --from-file /root/ballast --request-timeout 10s || break
+done`;
 
 const injectors: Readonly<Record<FaultKind, Injector>> = {
   "power-cut": async (host) => {
@@ -24,6 +30,7 @@ const injectors: Readonly<Record<FaultKind, Injector>> = {
     // Without space, fallocate fails but keeps what it has allocated.
     await host.tryRun(["fallocate", "--length", "2G", filler]);
     await host.tryRun(["dd", "if=/dev/zero", `of=${filler}`, "bs=1k", "oflag=append", "conv=notrunc"]);
+    await host.run("sh", "-c", useUpReserve);
     return () => host.run("rm", filler);
   },
 
