@@ -54,7 +54,7 @@ is_own_directory() {
 
 is_own_file() {
   case $1 in
-    *.k8s-snapshot) false ;;
+    *.k8s-snapshot | */local.key) false ;;
     node-token | .node-token.tmp | args/.*.tmp | args/conf.d/.*.tmp | args/k8sd.new | layers/001-k8s.yaml) ;;
     args/conf.d/auth-token-webhook.conf | args/conf.d/authorization.yaml | args/conf.d/authorization-webhook.conf) ;;
     args/conf.d/kubelet.yaml | args/conf.d/k8s-apiserver-proxy.json) ;;
@@ -62,7 +62,9 @@ is_own_file() {
     etc/* | images/*) cmp -s "$SNAP/$1" "$common/$1" ;;
     args/*.* | *.yaml | *.yml) false ;;
     args/k8s* | args/kube* | args/etcd | args/containerd | args/*-env | lock/*) ;;
-    var/lib/etcd/* | var/lib/k8s-datastore*/* | var/lib/k8sd/dns/* | var/lib/k8sd/state/*) ;;
+    var/lib/k8s-datastore*/datastore.db | var/lib/k8s-datastore*/datastore.db-wal | var/lib/k8s-datastore*/datastore.db-shm) ;;
+    var/lib/k8s-datastore*/datastore.db-journal | var/lib/k8s-datastore*/datastore.db.lock | var/lib/k8s-datastore*/datastore.db.wal-size) ;;
+    var/lib/k8sd/dns/* | var/lib/k8sd/state/*) ;;
     *) false ;;
   esac
 }

@@ -107,6 +107,8 @@ describe("uninstall.sh", () => {
     const single = [
       "var/lib/k8sd/state/a.k8s-snapshot",
       "args/conf.d/encryption.yaml",
+      "var/lib/k8sd/state/local.key",
+      "var/lib/etcd/backup.db",
       "images/shop.tar",
       "etc/ca.crt",
     ];
@@ -115,7 +117,9 @@ describe("uninstall.sh", () => {
       "snap/k8s/notes",
       "var/snap/k8s/x",
     ];
-    const theirs = named.map((path) => (/\.(k8s-snapshot|yaml|tar|crt)$/.test(path) ? path : `${path}/pvc-2/data`));
+    const theirs = named.map((path) =>
+      /\.(k8s-snapshot|yaml|tar|crt|key|db)$/.test(path) ? path : `${path}/pvc-2/data`,
+    );
     const ours = ["var/lib/etcd/data/member/db", "var/lib/k8s-datastore.before-epoch-2/datastore.db", "args/kubelet"];
     await put(...theirs, ...ours.map((path) => join(common, path)));
     await run(join(await release("two"), "install.sh"));

@@ -117,7 +117,7 @@ describe.skipIf(reason !== undefined)("containers on a machine with habits of it
     // One more Pod that its runtime cannot remove.
     await sh("for f in /var/lib/cni/results/*; do : >$f; done");
     const left = await k8s(host, ["leave", "--force"]);
-    expect(left).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("is cleaned up.") });
+    expect(left).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("cannot delete: /var/lib/kubelet.") });
     expect(await sh("ls /srv/theirs; ls /srv")).toBe("file\nregistry\ntheirs");
     expect(await sh("pgrep -c containerd-shim || :")).toBe("0");
   });

@@ -123,7 +123,8 @@ describe.skipIf(reason !== undefined)("removal without Kubernetes", () => {
   test("also happens with 'k8s leave' and with the package's remove hook", async () => {
     const hook = await readFile(join(import.meta.dirname, "../../../../snap/hooks/remove"), "utf8");
     await at("n3").writeFile("/run/remove", hook, 0o755);
-    const snap = ["SNAP=/snap/k8s/current", "SNAP_COMMON=/var/snap/k8s/common"];
+    // As uninstall.sh calls it. For snapd, the hook would also move the host's image archives away.
+    const snap = ["SNAP=/snap/k8s/current", "SNAP_COMMON=/var/snap/k8s/common", "K8S_KEEPS_DISKS=yes"];
     for (const name of ["w1", "n3"] as const) {
       const argv = name === "w1" ? ["k8s", "leave"] : ["env", ...snap, "/run/remove"];
       const result = await at(name).tryRun(argv, { timeoutMs: 300_000 });

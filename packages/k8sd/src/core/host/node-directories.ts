@@ -10,11 +10,12 @@ export interface NodeDirectory {
   readonly path: string;
   /** The subdirectories that k8sd and the components create. */
   readonly subdirectories?: RegExp;
-  /** The files that they create. Default: all but snapshots and YAML files, which only users put there. */
+  /** The files that they create. Default: all but snapshots, their key and YAML files. */
   readonly files?: RegExp | ((path: string) => Promise<boolean>);
 }
 
-const ofUsers = /\.(k8s-snapshot|ya?ml)$/;
+const ofUsers = /\.(k8s-snapshot|ya?ml)$|^local\.key$/;
+const none = async (): Promise<boolean> => false;
 const any = /^/;
 /** A copy that was killed before it had its mode and name. */
 const unfinishedPlugin = /\.tmp-[\da-f]{12}$/;
@@ -31,14 +32,20 @@ export function nodeDirectories(paths: Paths) {
       files:
         /^(auth-token-webhook\.conf|authorization(\.yaml|-webhook\.conf)|kubelet\.yaml|k8s-apiserver-proxy\.json)$/,
     },
-    kubernetes: { path: paths.kubernetes, files: /^(admin|controller|scheduler|proxy|kubelet)\.conf(\.damaged)?$/ },
+    kubernetes: { path: paths.kubernetes, files: /^(admin|controller|scheduler|proxy|kubelet)\.conf$/ },
     pki: { path: paths.pki, subdirectories: /^etcd$/ },
-    datastore: { path: paths.datastore, subdirectories: /^(snapshot-\w{6}|before-epoch-.*)$/ },
-    etcd: { path: paths.etcd, subdirectories: /^(data|migration|recovery|(before-epoch|damaged)-.*)$/ },
+    datastore: {
+      path: paths.datastore,
+      subdirectories: /^(snapshot-\w{6}|before-epoch-.*)$/,
+      files: /^datastore\.db(-wal|-shm|-journal|\.lock|\.wal-size)?$/,
+    },
+    etcd: { path: paths.etcd, subdirectories: /^(data|migration|recovery|(before-epoch|damaged)-.*)$/, files: none },
     kubelet: {
       path: paths.kubeletRoot,
       subdirectories:
         /^(pods|pods-api|plugins|plugins_registry|device-plugins|pod-resources|pki|checkpoints|image_manager)$/,
+      // Checkpoints, and their unfinished copies.
+      files: /_(state|checkpoint)$|^\.\d+$/,
     },
     podLogs: { path: paths.podLogs, subdirectories: /^[^_]+_[^_]+_[\da-f-]{32,36}$/ },
     containerLogs: { path: paths.containerLogs },
@@ -46,7 +53,7 @@ export function nodeDirectories(paths: Paths) {
     cniState: { path: paths.cniState, subdirectories: /^(networks|results)$/ },
     containerdRoot: { path: rootDir, subdirectories: /^(io\.containerd\..*|tmpmounts|damaged-.*)$/ },
     containerdState: { path: stateDir, subdirectories: any, files: any },
-    containerdOpt: { path: optDir, files: async () => false },
+    containerdOpt: { path: optDir, files: none },
     nri: { path: nriDir },
   } as const satisfies Record<string, NodeDirectory>;
 }

@@ -5,7 +5,7 @@ import { exists } from "@k8sd/lib/read-file.ts";
 import { ensureDirectory, type FileSpec, removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { DirectorySpec } from "../components/component.ts";
 import type { Conflict } from "../host/host.ts";
-import { clearDirectory, type NodeDirectory, nodeDirectories } from "../host/node-directories.ts";
+import { clearDirectory, type NodeDirectory, nodeDirectories, ownNames } from "../host/node-directories.ts";
 import type { Paths } from "../host/paths.ts";
 import { conflictsError } from "../host/preflight.ts";
 import { contentOf } from "../host/remove-tree.ts";
@@ -120,7 +120,7 @@ export async function createDirectories(
   remember(context, {
     files: [],
     directories: [...new Set([...missing, ...laterMissing])],
-    emptied: await emptyOnes([...new Set(own)]),
+    emptied: await emptyOnes([...new Set(own)], (context.input as LocalNode).spec.paths),
   });
   const modes = new Map(directories.map(({ path, mode }) => [path, mode]));
   for (const path of missing) {
@@ -131,9 +131,15 @@ export async function createDirectories(
   }
 }
 
-async function emptyOnes(paths: readonly string[]): Promise<readonly string[]> {
-  const found = await Promise.all(paths.map(async (path) => (await exists(path)) && !(await contentOf(path)).length));
-  return paths.filter((_path, index) => found[index]);
+/** The directories of kubelet and containerd also count with the files of users that an earlier leave has kept. */
+async function emptyOnes(directories: readonly string[], paths: Paths): Promise<readonly string[]> {
+  const { kubelet, containerdRoot } = nodeDirectories(paths);
+  const isEmpty = async (path: string): Promise<boolean> => {
+    const shared = [kubelet, containerdRoot].find((each) => each.path === path);
+    return (await exists(path)) && (await (shared === undefined ? contentOf(path) : ownNames(shared))).length === 0;
+  };
+  const found = await Promise.all(directories.map(isEmpty));
+  return directories.filter((_path, index) => found[index]);
 }
 
 /**

@@ -130,6 +130,8 @@ describe("a node that leaves", () => {
       ...[kubeletRoot, containerd.rootDir, datastore, etcd].map((path) => join(path, "volumes/pvc-2/data")),
       ...[datastore, kubernetes, pki].map((path) => join(path, "20260101-0a1b2c3d.k8s-snapshot")),
       ...[kubernetes, pki, confD].map((path) => join(path, "encryption.yaml")),
+      ...[datastore, etcd].flatMap((path) => [join(path, "local.key"), join(path, "backup.db")]),
+      join(kubeletRoot, "config.json"),
       join(containerd.hostsD, "docker.io/hosts.toml"),
       join(containerd.confD, "nvidia.toml"),
       join(containerd.optDir, "bin/runsc"),
@@ -149,6 +151,19 @@ describe("a node that leaves", () => {
     await put(...theirs, ...ours);
     await steps["create-directories"].undo?.(step, context);
     expect(await existing([...theirs, ...ours])).toEqual(theirs);
+  });
+
+  test("removes its Pods' directories beside files that an earlier membership has kept", async () => {
+    const { steps, stepOf, context, spec } = aNode();
+    const [theirs, ours] = ["seccomp/own.json", "pods/p/etc-hosts"].map((name) =>
+      join(spec.paths.kubeletRoot, name),
+    ) as [string, string];
+    await put(theirs);
+    const step = stepOf("create-directories", ["kubelet"]);
+    await steps["create-directories"].run(step, context);
+    await put(ours);
+    await steps["create-directories"].undo?.(step, context);
+    expect(await existing([theirs, ours])).toEqual([theirs]);
   });
 
   test("keeps the files that another tool has replaced, and deletes those that it only reformatted", async () => {
