@@ -1,10 +1,8 @@
-import { AppError } from "@k8sd/lib/app-error.ts";
 import { createShared } from "@k8sd/lib/shared.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { Core } from "../../core/core.ts";
 import { readBootId } from "../../core/host/processes.ts";
-import { createKubeClient } from "../../core/kube/kube-client.ts";
-import { readKubeconfig } from "../../core/kube/kubeconfig.ts";
+import { connectAs } from "../../core/kube/connect-as.ts";
 import { datastoreDirectories, diskNotice } from "../../core/node/disk-notice.ts";
 import type { Notice } from "../../core/node/notices.ts";
 import type { LocalNode, Self } from "../../core/node/record.ts";
@@ -54,10 +52,7 @@ export function createNodeObserver(deps: ObserverDeps, { moving, health }: Obser
       hasOtherControlPlanes: others.length > 0,
     };
     if (holders.isControlPlane) return leases(holders, await connections().kube(), signal);
-    const path = spec.paths.kubeconfig.kubelet;
-    const kubeconfig = await readKubeconfig(path);
-    if (kubeconfig === undefined) throw new AppError("unavailable", `${path} or its certificate is missing`);
-    using kube = createKubeClient(kubeconfig);
+    using kube = await connectAs(spec.paths, "kubelet");
     return await leases(holders, kube, signal);
   }
 
