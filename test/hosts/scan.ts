@@ -26,7 +26,9 @@ done
 command -v nft >/dev/null && nft list tables 2>/dev/null | sed 's/^table/firewall table/'
 if [ -d /run/systemd/system ]; then
   systemctl list-unit-files --no-legend --plain 2>/dev/null | awk '{ print "unit", $1, $2 }'
-  systemctl list-units --all --no-legend --plain 2>/dev/null | awk '$3 == "active" || $3 == "failed" { print "unit", $1, $3 }'
+  # systemd notices mounts late, and they are listed above.
+  systemctl list-units --all --no-legend --plain 2>/dev/null |
+    awk '($3 == "active" && $1 !~ /[.]mount$/) || $3 == "failed" { print "unit", $1, $3 }'
 fi
 for process in /proc/[0-9]*; do
   read -r name <"$process/comm" 2>/dev/null && echo "process $name"

@@ -154,6 +154,9 @@ describe.skipIf(reason !== undefined)("a node with its own network and an extern
     await holds();
     expect(await changedSince(host, before)).toEqual(services);
 
+    // An update that k8sd resumes would restart its service again.
+    const operations = async () => JSON.stringify((await callDaemon(host, "GET", "/1.0/k8sd/operations")).metadata);
+    await expect.poll(operations, within).not.toContain('"state":"running"');
     const settled = await processes(host);
     await host.run("systemctl", "restart", "k8sd");
     await waitForDaemon(host);

@@ -1,6 +1,6 @@
 import { readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { pkiFiles } from "../../../../src/core/components/certificates.ts";
 import type { NodeSpec } from "../../../../src/core/components/component.ts";
 import { parseArgs } from "../../../../src/core/host/services/args-file.ts";
@@ -69,7 +69,8 @@ describe("after the loss of files, a node", () => {
     const datastore = { engine: "sqlite", endpoints: [args.get("--listen-client-urls")] };
     await using store = await connectDatastore({ paths: founder.paths, datastore } as unknown as NodeSpec);
     const options = { signal: AbortSignal.timeout(240_000) };
-    const [record] = (await store.range({ key: clusterKey }, options)).kvs;
+    // The datastore restarts after the repair of its arguments.
+    const [record] = (await vi.waitFor(() => store.range({ key: clusterKey }, options), { timeout: 120_000 })).kvs;
     await whileStopped(founder, () => store.txn({ success: [{ op: "delete", range: { key: clusterKey } }] }, options));
     const lost = `the datastore at ${founder.paths.datastore} has no record of this cluster`;
     await expect.poll(() => problemsOf(founder)).toContain(lost);
