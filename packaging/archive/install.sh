@@ -315,6 +315,14 @@ is_older() {
   return 1
 }
 
+# Only a running node shows whether older programs can read its data.
+refuse_downgrade_while_stopped() {
+  is_older || return 0
+  "$programs/current/bin/k8s" status --timeout 5s 2>&1 | grep -q "stopped with 'k8s stop'" || return 0
+  delete_release "$programs/$revision"
+  fail "this release has an older Kubernetes or etcd, and the node is stopped. Run 'sudo k8s start', then repeat this command."
+}
+
 restart_programs() {
   # shellcheck disable=SC2046 # a list of names
   [ -z "$(services)" ] || systemctl try-restart $(services)
@@ -448,6 +456,7 @@ main() {
   before=$(readlink "$programs/current") || before=
   copy_programs
   export SNAP="$programs/$revision" SNAP_COMMON="$common"
+  [ -z "$before" ] || [ "$before" = "$revision" ] || refuse_downgrade_while_stopped
   "$SNAP/hooks/post-refresh" || exit 1
   "$SNAP/hooks/install"
   move_directories

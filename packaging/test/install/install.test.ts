@@ -245,6 +245,20 @@ describe("install.sh", () => {
     expect(await current()).toBe("one");
   });
 
+  test("refuses an older Kubernetes at once while the node is stopped", async () => {
+    await run(join(await release("one"), "install.sh"));
+    await program("one/bin/kubelet", "echo Kubernetes v1.37.3");
+    await program("one/bin/k8s", `echo "this node was stopped with 'k8s stop'" >&2; exit 1`);
+    await cp(join(base, "one/bin/kubelet"), join(root, "snap/k8s/one/bin/kubelet"));
+    await cp(join(base, "one/bin/k8s"), join(root, "snap/k8s/one/bin/k8s"));
+    const before = await files();
+    const older = await release("two");
+    await program("two/bin/kubelet", "echo Kubernetes v1.36.12");
+    const { exitCode, stderr } = await run(join(older, "install.sh"));
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining("the node is stopped. Run 'sudo k8s start'")]);
+    expect([await current(), await files()]).toEqual(["one", before]);
+  });
+
   test("lets every user run the command, whatever the umask was", async () => {
     const folder = await release("one");
     await chmod(join(folder, "bin/k8s"), 0o700);

@@ -95,6 +95,8 @@ describe.skipIf(reason !== undefined)("machines of a cluster", () => {
     const told = await statusText(copy);
     expect(told).toContain(`this machine is a copy of a, which runs at ${a.address}:6400`);
     expect(told).toContain("run 'k8s leave' here");
+    for (const command of ["start", "stop"])
+      expect((await k8s(copy, [command])).stderr).toContain(`cannot ${command} the node: this machine is a copy of a`);
     expect((await k8s(copy, ["leave"])).exitCode).toBe(0);
     await joins(copy, "copy", await joinToken(a, "--worker"));
     expect(await members(a)).toMatchObject({ a: "active", p: "active", copy: "active" });
