@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { allConfigKeys, type BootstrapConfig, nearest, valueAt } from "@k8sd/api-types";
 import { annotation } from "./annotations.ts";
-import { annotated, argumentsPrefix, splitArguments } from "./arguments.ts";
+import { annotated, argumentsPrefix, clusterArguments, splitArguments } from "./arguments.ts";
 import { applyDefaults } from "./defaults.ts";
 import { type Problem, problem } from "./problems.ts";
-import { type ClusterConfig, nodeServices, type ResolvedClusterConfig } from "./types.ts";
+import { type ClusterConfig, type NodeConfig, nodeServices, type ResolvedClusterConfig } from "./types.ts";
 import { toUserFacing } from "./user-facing.ts";
 
 const known: readonly string[] = [...Object.values(annotation), ...nodeServices.map((name) => argumentsPrefix + name)];
@@ -31,6 +31,20 @@ export function annotationWarnings({ annotations = {} }: Pick<ClusterConfig, "an
     );
   });
   return [...unknown, ...repeated];
+}
+
+/** Finds the arguments of the cluster that a node's own bootstrap or join file gives another value, as "--v of kubelet". */
+export function overriddenArguments(
+  config: Pick<ClusterConfig, "annotations">,
+  { extraArgs }: Pick<NodeConfig, "extraArgs">,
+): readonly string[] {
+  const ofCluster = clusterArguments(config);
+  return nodeServices.flatMap((service) =>
+    Object.entries(ofCluster[service] ?? {}).flatMap(([name, value]) => {
+      const own = extraArgs[service]?.[name];
+      return own === undefined || own === value ? [] : [`${name} of ${service}`];
+    }),
+  );
 }
 
 function remedyFor(key: string): string | undefined {

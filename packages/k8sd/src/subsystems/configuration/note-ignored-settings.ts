@@ -1,4 +1,4 @@
-import { annotationWarnings } from "../../core/config/ineffective-settings.ts";
+import { annotationWarnings, overriddenArguments } from "../../core/config/ineffective-settings.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
@@ -17,6 +17,9 @@ export function noteIgnoredSettings(self: () => LocalNode, notices: Pick<Notices
       const annotations = node.role === "control-plane" ? annotationWarnings(node.config) : [];
       const found = [
         ...annotations.map(({ message, entry }) => `${message} (correct it, or run 'k8s set annotations=${entry}=-')`),
+        ...overriddenArguments(node.config, node.nodeConfig).map(
+          (argument) => `the cluster's ${argument} has no effect here, because this node was set up with its own value`,
+        ),
         ...(await findIgnoredFiles(node.spec.paths)),
       ];
       const rest = found.length > named ? [`and ${found.length - named} more`] : [];

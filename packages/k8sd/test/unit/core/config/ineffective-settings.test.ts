@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { overriddenArguments } from "../../../../src/core/config/ineffective-settings.ts";
 import { documents } from "../../../../src/core/config/user-files.ts";
 
 const warnings = (text: string): readonly string[] =>
@@ -46,4 +47,15 @@ test.each([
   "extra-node-etcd-args: {}\netcd-peer-port: 2390\nextra-node-kube-proxy-args: { --v: '1' }",
 ])("does not warn about %s", (text) => {
   expect([documents.bootstrap.check(text).problems, warnings(text)]).toEqual([[], []]);
+});
+
+test("finds the cluster's arguments that a node gives another value", () => {
+  const annotations = {
+    "k8sd/v1alpha/args/kubelet": "--max-pods=200 --v=2 --read-only-port=0 --rotate-certificates=-",
+  };
+  const extraArgs = {
+    kubelet: { "--max-pods": "50", "--v": "2", "--rotate-certificates": null },
+    etcd: { "--v": "1" },
+  };
+  expect(overriddenArguments({ annotations }, { extraArgs })).toEqual(["--max-pods of kubelet"]);
 });
