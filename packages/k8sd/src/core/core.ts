@@ -28,8 +28,6 @@ export interface Core extends NodeContext {
   readonly self: () => LocalNode;
   /** The membership that controllers maintain. Undefined before a bootstrap or join, on a cloned machine and on a stopped node. */
   readonly active: () => Self | undefined;
-  /** True while an operation is unfinished. */
-  readonly isBusy: () => boolean;
   readonly databaseStatus: () => DatabaseStatus;
   readonly runtime: MemberRuntime;
   /** The cluster's configuration as this node knows it. */

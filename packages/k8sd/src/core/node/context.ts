@@ -51,6 +51,8 @@ export interface NodeContext {
   readonly seal: () => Promise<Seal>;
   readonly runner: Runner;
   readonly journal: Journal;
+  /** True while an operation is unfinished. */
+  readonly isBusy: () => boolean;
   readonly audit: Audit;
   readonly notices: Notices;
   readonly log: Logger;

@@ -15,7 +15,7 @@ export type CertificatesApi = ReturnType<typeof createCertificatesApi>;
 
 /** @param writer for everything that writes this node's certificates */
 export function createCertificatesApi(core: Core, writer: RefreshDeps & Pick<WorkerSigningDeps, "lifetimeMs">) {
-  const { audit, connections, host, identity, journal, log, member, notices, now, paths, roster, seal } = core;
+  const { audit, connections, host, identity, isBusy, log, member, notices, now, paths, roster, seal } = core;
   const { exclusive, link, renewed, lifetimeMs } = writer;
   const sealKey = createSealKey(core);
   return {
@@ -37,7 +37,7 @@ export function createCertificatesApi(core: Core, writer: RefreshDeps & Pick<Wor
       exclusive,
       host,
       identity,
-      journal,
+      isBusy,
       kube: core.kube,
       link,
       log,

@@ -44,7 +44,7 @@ import { withLatestNames } from "./latest-names.ts";
 import { requestedLifetime } from "./requested-lifetime.ts";
 
 export interface RefreshDeps
-  extends Pick<NodeContext, "audit" | "connections" | "host" | "journal" | "member" | "now" | "seal"> {
+  extends Pick<NodeContext, "audit" | "connections" | "host" | "isBusy" | "member" | "now" | "seal"> {
   /** Shared with the renewal that runs by itself. */
   readonly exclusive: Exclusive;
   /** Connects a worker to a control plane. */
@@ -71,7 +71,7 @@ export function createRefresh(deps: RefreshDeps) {
 
   /** Operations write certificates too, and restart services after an earlier refresh. */
   async function whenIdle<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-    await poll(async () => deps.journal.unfinished().length === 0 || undefined, {
+    await poll(async () => !deps.isBusy() || undefined, {
       what: "refresh the certificates while another operation is running on this node",
       deadlineMs: idleMs,
       signal,

@@ -1,10 +1,9 @@
 import { realpath } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename } from "node:path";
 import { isKind } from "@k8sd/lib/app-error.ts";
-import { readEditedText } from "@k8sd/lib/read-file.ts";
 import { type Labels, markLabel, parseLabels } from "../../core/components/node-labels.ts";
 import type { Paths } from "../../core/host/paths.ts";
-import { parseArgs } from "../../core/host/services/args-file.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { type Node, nodes } from "../../core/kube/resources.ts";
 import type { Controller } from "../../core/operations/controller.ts";
@@ -21,7 +20,7 @@ const installedVersion = "k8sd.io/version";
 export interface OwnLabelsDeps {
   /** Name of the Node. */
   readonly name: string;
-  readonly paths: Pick<Paths, "args" | "snap">;
+  readonly paths: Pick<Paths, "args" | "snap" | "snapCommon">;
   /** The API server, as the node's kubelet, which may change most labels of its own Node. */
   readonly kube: () => Promise<KubeClient>;
   readonly versions: (signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
@@ -48,7 +47,7 @@ export function labelOwnNode({ name, paths, kube, versions }: OwnLabelsDeps): Co
   return {
     name: "label-own-node",
     reconcile: async (signal) => {
-      const args = parseArgs((await readEditedText(join(paths.args, "kubelet"))) ?? "");
+      const args = await readArgs(paths, "kubelet");
       // The file is missing or empty while an editor saves it.
       if (args.size === 0) return periodMs;
       const text = args.get("--node-labels") ?? "";

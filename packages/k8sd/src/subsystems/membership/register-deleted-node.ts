@@ -1,8 +1,6 @@
-import { join } from "node:path";
-import { readEditedText } from "@k8sd/lib/read-file.ts";
 import type { Logger } from "pino";
 import { annotation, annotationFlag } from "../../core/config/annotations.ts";
-import { parseArgs } from "../../core/host/services/args-file.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 import { followObjects } from "../../core/kube/follow-objects.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
@@ -90,7 +88,7 @@ export function registerDeletedNode(deps: RegisterNodeDeps): Controller {
 
 /** @returns the remedy when someone else is responsible for the Node */
 async function findObstacle({ config, spec }: LocalNode): Promise<string | undefined> {
-  const args = parseArgs((await readEditedText(join(spec.paths.args, "kubelet"))) ?? "");
+  const args = await readArgs(spec.paths, "kubelet");
   if (args.get("--register-node") === "false") return "kubelet has --register-node=false, so create the Node yourself";
   // The machines' manager would not delete the Node a second time.
   if (!annotationFlag(config, annotation.skipNodeCleanupOnRemove)) return undefined;

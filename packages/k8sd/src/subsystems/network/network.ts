@@ -37,7 +37,7 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
     });
     const check = checkPodNetwork(spec, {
       host,
-      journal: core.journal,
+      isBusy: core.isBusy,
       notices,
       others: createOtherPodProbes(nodeId, { members, isAlive: core.isAlive, kube: member.kubeAs("proxy") }),
       publish: (addresses) => {

@@ -1,14 +1,12 @@
-import { join } from "node:path";
-import { readEditedText } from "@k8sd/lib/read-file.ts";
 import { reasonIn } from "@k8sd/lib/reason-in-log.ts";
 import { etcd, etcdData } from "../../core/components/etcd.ts";
 import { readMemberId } from "../../core/datastore/etcd/wal.ts";
 import type { Paths } from "../../core/host/paths.ts";
-import { parseArgs } from "../../core/host/services/args-file.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 
 export interface DataLossDeps {
-  readonly paths: Pick<Paths, "args" | "etcd">;
+  readonly paths: Pick<Paths, "args" | "etcd" | "snapCommon">;
   readonly services: Pick<ServiceManager, "status" | "logs">;
   /** Milliseconds since the start of a process; undefined when it has ended. */
   readonly ageOf: (pid: number) => Promise<number | undefined>;
@@ -34,7 +32,7 @@ export function createDataLossCheck({ paths, services, ageOf }: DataLossDeps): F
   return async (signal) => {
     const hasLog = (await readMemberId(data)) !== undefined;
     if (hasLog && (await isSettled())) return undefined;
-    const args = parseArgs((await readEditedText(join(paths.args, etcd.name))) ?? "");
+    const args = await readArgs(paths, etcd.name);
     // A directory that the user chose is not ours to move.
     if (args.get("--data-dir") !== data || args.has("--wal-dir")) return undefined;
     if (!hasLog) return `etcd's data in ${data} is missing or unreadable`;

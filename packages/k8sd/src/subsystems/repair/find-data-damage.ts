@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { lostStoreIn } from "@k8sd/datastore/mvcc/lost-store.ts";
 import { findStoreDamage, logRecordOf, storeFile } from "@k8sd/datastore/sqlite/store-files.ts";
-import { namesIn, readEditedText, sizeIfThere } from "@k8sd/lib/read-file.ts";
+import { namesIn, sizeIfThere } from "@k8sd/lib/read-file.ts";
 import type { NodeSpec } from "../../core/components/component.ts";
 import { etcdData } from "../../core/components/etcd.ts";
-import { parseArgs } from "../../core/host/services/args-file.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 import { crashLogLines, findDataCrash } from "../recovery/find-data-loss.ts";
 
@@ -83,6 +83,5 @@ export async function dataLocation(spec: NodeSpec): Promise<string> {
 
 /** Reads the argument file, because a person may have moved the data. */
 async function pathArgument({ paths }: NodeSpec, service: string, flag: string): Promise<string | undefined> {
-  const value = parseArgs((await readEditedText(join(paths.args, service))) ?? "").get(flag);
-  return value?.replace(/\$\{?SNAP_COMMON\}?/, paths.snapCommon);
+  return (await readArgs(paths, service)).get(flag);
 }

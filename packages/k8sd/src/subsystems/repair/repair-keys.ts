@@ -12,7 +12,7 @@ import type { Controller } from "../../core/operations/controller.ts";
 import type { SuppliedPki } from "../../core/pki/supplied.ts";
 import { readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
 import { sealKeyBytes } from "../../core/secrets/seal.ts";
-import { isBlank, isCutOffPem, readRaw } from "./file-content.ts";
+import { isBlank, isCutOffPem, readRaw } from "./cut-off-files.ts";
 
 export type KeysDeps = Pick<NodeContext, "identity" | "journal" | "log" | "notices" | "seal">;
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { namesIn, readTextIfThere } from "@k8sd/lib/read-file.ts";
 import type { Logger } from "pino";
 import type { Controller } from "../../core/operations/controller.ts";
-import { isJson } from "./file-content.ts";
+import { isJson } from "./cut-off-files.ts";
 
 const lookMs = 5_000;
 /** `cpu_manager_state`, `device-plugins/kubelet_internal_checkpoint` and the like. */

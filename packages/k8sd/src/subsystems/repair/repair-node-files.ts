@@ -8,7 +8,7 @@ import { readKubeconfig } from "../../core/kube/kubeconfig.ts";
 import { certificateFile, issuedRows } from "../../core/node/own-certificates.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
-import { isBlank, isCutOffPem, readRaw } from "./file-content.ts";
+import { isBlank, isCutOffPem, readRaw } from "./cut-off-files.ts";
 
 export interface NodeFilesDeps {
   readonly self: () => LocalNode;

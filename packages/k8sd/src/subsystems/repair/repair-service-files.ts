@@ -6,7 +6,7 @@ import { updateArgs } from "../../core/host/services/args-file.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import { runningComponents } from "../../core/node/service-changes.ts";
-import { isCutOff, isJson } from "./file-content.ts";
+import { isCutOff, isJson } from "./cut-off-files.ts";
 
 /**
  * Writes the units of the node's services, and their files that a power cut left empty or cut off. Other changes of settings wait

@@ -1,8 +1,7 @@
-import { join } from "node:path";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { parse } from "yaml";
 import type { Paths } from "../../core/host/paths.ts";
-import { parseArgs } from "../../core/host/services/args-file.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
 
 export interface LeaseRef {
   readonly namespace: string;
@@ -23,8 +22,8 @@ export async function leaderLease(
   component: string,
   paths: Pick<Paths, "args" | "snapCommon">,
 ): Promise<LeaseRef | undefined> {
-  const args = parseArgs(await readTextOrEmpty(join(paths.args, component)));
-  const config = args.get("--config")?.replace(/\$SNAP_COMMON\b|\$\{SNAP_COMMON\}/, paths.snapCommon);
+  const args = await readArgs(paths, component);
+  const config = args.get("--config");
   const file = config === undefined ? {} : await readElection(config);
   // As in the components, a flag wins over the file.
   const elects = args.has("--leader-elect")

@@ -3,7 +3,7 @@ import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import { createStartExecutors, createStopExecutors } from "./executors.ts";
-import { noticeStart } from "./notice-start.ts";
+import { forgetStopIfRunning } from "./forget-stop.ts";
 import { startOperation, stopOperation } from "./plan.ts";
 import { stopStartRoutes } from "./routes.ts";
 import { showStopped } from "./show-stopped.ts";
@@ -16,6 +16,6 @@ export function createStopStart(core: Core): Subsystem {
       operation(stopOperation, { input: storedAsIs(), executors: createStopExecutors(core) }),
       operation(startOperation, { input: storedAsIs(), executors: createStartExecutors(core) }),
     ],
-    prepare: (signal) => noticeStart(core, signal).finally(() => showStopped(core)),
+    prepare: (signal) => forgetStopIfRunning(core, signal).finally(() => showStopped(core)),
   };
 }

@@ -31,7 +31,7 @@ import { secretsOf } from "../../../core/secrets/rotated-secrets.ts";
 import type { AuthorityRotationControl, CurrentRotation } from "./rotation.ts";
 
 export interface FollowDeps
-  extends Pick<NodeContext, "host" | "identity" | "journal" | "log" | "member" | "notices" | "now" | "seal"> {
+  extends Pick<NodeContext, "host" | "identity" | "isBusy" | "log" | "member" | "notices" | "now" | "seal"> {
   readonly rotation: Pick<AuthorityRotationControl, "current" | "advance" | "complete">;
   readonly roster: Pick<Roster, "members">;
   /** Shared with everything else that writes certificates. */
@@ -66,7 +66,7 @@ export function createRotationFollower(deps: FollowDeps) {
     signal: AbortSignal,
   ): Promise<boolean> {
     // Operations write certificates too.
-    if (deps.journal.unfinished().length > 0) return false;
+    if (deps.isBusy()) return false;
     return deps.exclusive.run(writingCertificates, signal, async () => {
       const { node } = deps.member();
       const wrote = await writeRotated(node, secrets);
@@ -100,7 +100,7 @@ export function createRotationFollower(deps: FollowDeps) {
 
   async function applyOnControlPlane({ record, secrets: all }: CurrentRotation, signal: AbortSignal): Promise<boolean> {
     const secrets = secretsOf(record.value.phase, all);
-    if (deps.journal.unfinished().length > 0 || !(await signsAlone(secrets))) return false;
+    if (deps.isBusy() || !(await signsAlone(secrets))) return false;
     const seal = await deps.seal();
     // Before the files: certificates that are issued from now on have to be of the present CAs.
     const known = await readClusterSecrets(host.paths, seal);

@@ -19,7 +19,6 @@ import {
 } from "../../../core/node/service-changes.ts";
 import { changeNode } from "../../../core/node/spec.ts";
 import type { IdentityStore } from "../../../core/node-db/identity.ts";
-import type { Journal } from "../../../core/node-db/journal.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { Runner } from "../../../core/operations/runner.ts";
 import { openAccess } from "../../../core/secrets/datastore-access.ts";
@@ -29,13 +28,12 @@ import { planUpdate } from "./plan.ts";
 
 export interface ApplyConfigDeps
   extends UpdateTurnDeps,
-    Pick<NodeContext, "host" | "log" | "now" | "connections" | "seal"> {
+    Pick<NodeContext, "host" | "isBusy" | "log" | "now" | "connections" | "seal"> {
   readonly identity: Pick<IdentityStore<LocalNode>, "commit">;
   /** Undefined before a bootstrap or join, and on a cloned machine. */
   readonly active: () => Self | undefined;
   /** The cluster's configuration, as this node last heard of it. */
   readonly config: Pick<KnownConfig, "current">;
-  readonly journal: Pick<Journal, "unfinished">;
   readonly runner: Pick<Runner, "start">;
   readonly notices: Pick<Notices, "set">;
   /** Version of this k8sd. */
@@ -98,7 +96,7 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
       if (state === "running" || state === "starting") continue;
       if (service === "kube-apiserver" && !(await hasClusterData(node, signal))) continue;
       // An operation that began meanwhile may have stopped it.
-      if (deps.active() === undefined || deps.journal.unfinished().length > 0) return;
+      if (deps.active() === undefined || deps.isBusy()) return;
       log.warn({ service, state }, "Starting a service that does not run");
       await services.start(service, signal);
     }
@@ -180,7 +178,7 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     reconcile: async (signal) => {
       const self = deps.active();
       // Other operations change services themselves.
-      if (self === undefined || deps.journal.unfinished().length > 0) return lookMs;
+      if (self === undefined || deps.isBusy()) return lookMs;
       const latest = deps.config.current();
       if (looked?.config === latest && looked !== undefined && performance.now() - looked.at < filesMs) return lookMs;
       const { node } = self;

@@ -5,7 +5,6 @@ import type { NodeSpec } from "../../../core/components/component.ts";
 import { podIds } from "../../../core/components/runtime-pods.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Notice, Notices } from "../../../core/node/notices.ts";
-import type { Journal } from "../../../core/node-db/journal.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import { reconnectPods } from "../cni/reconnect-pods.ts";
 import { releaseLostAddresses } from "../cni/reserved-addresses.ts";
@@ -20,7 +19,7 @@ import { isReached, type Target, targetsHere, targetsOn } from "./targets.ts";
 
 export interface PodNetworkCheckDeps {
   readonly host: Pick<Host, "run" | "paths">;
-  readonly journal: Pick<Journal, "unfinished">;
+  readonly isBusy: () => boolean;
   readonly notices: Pick<Notices, "set">;
   readonly others: OtherPodProbes;
   /** Makes the addresses of this node's probe known to the other nodes. */
@@ -50,7 +49,7 @@ interface Findings {
 
 /** Asks from inside the Pods' network for what Pods need, and tells what is missing, why, and the remedy. */
 export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps): Controller {
-  const { host, journal, notices, others, log } = deps;
+  const { host, isBusy, notices, others, log } = deps;
   let probe: PodProbe | undefined;
   /** True from the time when a fault made k8sd connect the Pods again until the fault is gone. */
   let renewed = false;
@@ -180,7 +179,6 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
   return {
     name: "check-pod-network",
     reconcile: async (signal) => {
-      const isBusy = (): boolean => journal.unfinished().length > 0;
       if (isBusy()) return busyMs;
       const released = await releaseLostAddresses(
         spec(),

@@ -16,7 +16,7 @@ test("labels in kubelet's arguments reach a Node that is registered already, and
   const signal = AbortSignal.timeout(240_000);
   const controller = labelOwnNode({
     name: "n1",
-    paths: { args, snap: args },
+    paths: { args, snap: args, snapCommon: args },
     versions,
     kube: async () => createKubeClient(api.kubeconfig),
   });
@@ -45,7 +45,7 @@ test("an annotation has the installed version, beside those of others", async ()
   const folder = await mkdtemp(join(tmpdir(), "k8sd-own-labels-"));
   const signal = AbortSignal.timeout(240_000);
   const reconcile = () => {
-    const paths = { args: folder, snap: join(folder, "current") };
+    const paths = { args: folder, snapCommon: folder, snap: join(folder, "current") };
     const client = async () => createKubeClient(api.kubeconfig);
     return labelOwnNode({ name: "n1", paths, kube: client, versions }).reconcile(signal);
   };

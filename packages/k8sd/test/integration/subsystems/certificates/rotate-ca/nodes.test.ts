@@ -152,7 +152,7 @@ function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
         sealKeys += 1;
       }),
     },
-    journal: { unfinished: () => [] },
+    isBusy: () => false,
     exclusive: createExclusive(),
     identity: {
       commit: ({ node }: { node: LocalNode }) => {

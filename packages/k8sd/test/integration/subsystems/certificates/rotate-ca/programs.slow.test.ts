@@ -166,7 +166,7 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
           sealKeys += 1;
         },
       },
-      journal: { unfinished: () => [] },
+      isBusy: () => false,
       exclusive: createExclusive(),
       audit: { record: () => {} },
       identity: {

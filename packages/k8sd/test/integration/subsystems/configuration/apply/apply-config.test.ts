@@ -96,7 +96,7 @@ async function aNode(
   const controller = applyConfig({
     ...deps,
     config,
-    journal,
+    isBusy: () => journal.unfinished().length > 0,
     runner,
     notices,
     connections,

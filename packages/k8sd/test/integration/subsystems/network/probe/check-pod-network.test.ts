@@ -27,7 +27,7 @@ test("the check of the Pod network continues after its namespace was deleted", a
   };
   const check = checkPodNetwork(() => spec, {
     host: { run, paths: spec.paths },
-    journal: { unfinished: () => [] },
+    isBusy: () => false,
     notices: createNotices(),
     others: { next: async () => [], again: async () => [] },
     publish: () => {},
@@ -64,7 +64,7 @@ test("the cluster's DNS has the time of one run to start before a note says that
   };
   const check = checkPodNetwork(() => spec, {
     host: { run, paths: spec.paths },
-    journal: { unfinished: () => [] },
+    isBusy: () => false,
     notices,
     others: { next: async () => [], again: async () => [] },
     publish: () => {},

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isCutOff } from "../../../../src/subsystems/repair/file-content.ts";
+import { isCutOff } from "../../../../src/subsystems/repair/cut-off-files.ts";
 
 test.each([
   ["", true],

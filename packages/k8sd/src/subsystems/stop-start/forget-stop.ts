@@ -2,7 +2,7 @@ import type { Core } from "../../core/core.ts";
 import { serviceStages } from "../../core/node/record.ts";
 
 /** Takes a stopped node for started when all of its services run, as after a rollback to a release without `k8s stop`. */
-export async function noticeStart(
+export async function forgetStopIfRunning(
   { host, identity, isBusy, now }: Pick<Core, "host" | "identity" | "isBusy" | "now">,
   signal: AbortSignal,
 ): Promise<void> {
