@@ -63,7 +63,8 @@ is_own_file() {
     args/*.* | *.yaml | *.yml) false ;;
     args/k8s* | args/kube* | args/etcd | args/containerd | args/*-env | lock/*) ;;
     var/lib/k8s-datastore*/datastore.db | var/lib/k8s-datastore*/datastore.db-wal | var/lib/k8s-datastore*/datastore.db-shm) ;;
-    var/lib/k8s-datastore*/datastore.db-journal | var/lib/k8s-datastore*/datastore.db.lock | var/lib/k8s-datastore*/datastore.db.wal-size) ;;
+    var/lib/k8s-datastore*/datastore.db-journal | var/lib/k8s-datastore*/datastore.db.wal-size) ;;
+    var/lib/k8s-datastore*/datastore.db.lock | var/lib/k8s-datastore*/datastore.db.lock-journal) ;;
     var/lib/k8sd/dns/* | var/lib/k8sd/state/*) ;;
     *) false ;;
   esac

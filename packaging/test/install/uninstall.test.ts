@@ -121,6 +121,7 @@ describe("uninstall.sh", () => {
       /\.(k8s-snapshot|yaml|tar|crt|key|db)$/.test(path) ? path : `${path}/pvc-2/data`,
     );
     const ours = ["var/lib/etcd/data/member/db", "var/lib/k8s-datastore.before-epoch-2/datastore.db", "args/kubelet"];
+    ours.push("var/lib/k8s-datastore/datastore.db.lock-journal");
     await put(...theirs, ...ours.map((path) => join(common, path)));
     await run(join(await release("two"), "install.sh"));
     const { stdout, stderr } = await run(join(root, "snap/k8s/current/uninstall.sh"), "--yes");

@@ -2,7 +2,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { namesIn, readTextIfThere, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
-import { ensureDirectory, writeFileAtomic, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
+import { ensureDirectory, removeFile, writeFileAtomic, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
 import type { HostLog } from "./log.ts";
 import type { Paths } from "./paths.ts";
 import type { Run } from "./run.ts";
@@ -31,6 +31,8 @@ export interface TuneOptions {
 
 const modulesName = "k8sd.conf";
 const ownName = /^\d+-k8s\.conf$/;
+/** A write that was killed before the file had its name. */
+const unfinishedName = /^\.\d+-k8s\.conf\.tmp$/;
 /** The same in all versions. The name alone proves nothing: many guides to Kubernetes create a `99-k8s.conf`. */
 const [ownFirstLine = ""] = tuningHeader.split("\n");
 
@@ -40,7 +42,7 @@ function isOwn({ path, content }: SysctlFile, { sysctlD }: Pick<Paths, "sysctlD"
 
 /**
  * `br_netfilter` shows the traffic of all bridges to the firewall, which may then drop that of virtual machines. k8sd needs
- * it for the Pods' bridge alone and sets it there (`controllers/pod-forwarding.ts`).
+ * it for the Pods' bridge alone and sets it there (`network/routing/enable-forwarding.ts`).
  */
 const bridgeFilters = ["net.bridge.bridge-nf-call-ip6tables", "net.bridge.bridge-nf-call-iptables"];
 
@@ -113,10 +115,11 @@ async function loadModules(
 
 /** Deletes the tuning files; the running kernel keeps its modules and values until the next boot. */
 export async function removeTuning(paths: Pick<Paths, "sysctlD" | "modulesLoadD">): Promise<void> {
-  await rm(join(paths.modulesLoadD, modulesName), { force: true });
+  await removeFile(join(paths.modulesLoadD, modulesName));
   for (const name of await namesIn(paths.sysctlD)) {
     const path = join(paths.sysctlD, name);
-    if (isOwn({ path, content: await readTextOrEmpty(path) }, paths)) await rm(path, { force: true });
+    if (unfinishedName.test(name) || isOwn({ path, content: await readTextOrEmpty(path) }, paths))
+      await rm(path, { force: true });
   }
 }
 

@@ -64,7 +64,7 @@ const idleMs = 50_000;
 
 /**
  * Replaces certificates of this node when an administrator asks for it. Programs read the new files, or are restarted by
- * controllers/apply-config.ts.
+ * configuration/apply/apply-config.ts.
  */
 export function createRefresh(deps: RefreshDeps) {
   const { host, now } = deps;
@@ -105,7 +105,7 @@ export function createRefresh(deps: RefreshDeps) {
     return pki;
   }
 
-  /** Every control plane renews the certificate of its API server for these names (controllers/renew-certificates.ts). */
+  /** Every control plane renews the certificate of its API server for these names (renew-certificates.ts). */
   async function changeNames(
     { names, removed }: { readonly names: readonly string[]; readonly removed: readonly string[] },
     requestId: string,

@@ -1,6 +1,5 @@
-import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ensureDirectory, syncDirectory, writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { ensureDirectory, removeFile, syncDirectory, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { Logger } from "pino";
 import { datastoreOptions } from "../../../core/node/connections.ts";
 import { removeFiles } from "../../../core/node/create-files.ts";
@@ -112,7 +111,7 @@ export function createRebuildExecutors(deps: RebuildExecutorsDeps): Executors<Re
       },
       undo: async (_step, context) => {
         await removeFiles(context);
-        await rm(paths.sealKey, { force: true });
+        await removeFile(paths.sealKey);
       },
     },
 

@@ -1,5 +1,4 @@
-import { rm } from "node:fs/promises";
-import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { Paths } from "../../../core/host/paths.ts";
 import { changeClusterSecrets } from "../../../core/secrets/cluster-secrets.ts";
 import type { Seal } from "../../../core/secrets/seal.ts";
@@ -10,7 +9,7 @@ export async function writeDatabaseUrl({ datastoreUrl }: Pick<Paths, "datastoreU
 }
 
 export async function removeDatabaseUrl({ datastoreUrl }: Pick<Paths, "datastoreUrl">): Promise<void> {
-  await rm(datastoreUrl, { force: true });
+  await removeFile(datastoreUrl);
 }
 
 /**

@@ -1,6 +1,5 @@
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { ComponentSpec, NodeSpec } from "../../../core/components/component.ts";
 import { fastElectionArgs } from "../../../core/components/etcd.ts";
 import { datastoreReady } from "../../../core/components/k8s-datastore.ts";
@@ -45,5 +44,5 @@ export async function tryEngine(spec: NodeSpec, own: PemPair, host: Host, signal
 
 export async function endTrial(spec: NodeSpec, host: Host, signal: AbortSignal): Promise<void> {
   await host.services.stop(engineOf(spec).name, signal);
-  await rm(caOf(host), { force: true });
+  await removeFile(caOf(host));
 }

@@ -1,7 +1,6 @@
-import { rm } from "node:fs/promises";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
-import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { removeFiles } from "../../../core/node/create-files.ts";
 import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executor, Executors, Step } from "../../../core/operations/plan.ts";
@@ -80,7 +79,7 @@ export function createJoinExecutors(deps: BootstrapDeps): Executors<JoinStep, Jo
       },
       undo: async (_step, context) => {
         await removeFiles(context);
-        await rm(host.paths.sealKey, { force: true });
+        await removeFile(host.paths.sealKey);
       },
     },
 

@@ -1,8 +1,7 @@
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
-import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { NetworkPolicy } from "../../../core/kube/resources.ts";
@@ -37,7 +36,7 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
     if (rules !== "" && isFirst) await writeFileAtomic({ path: marker(), content: "", mode: 0o600 });
     await replaceTable(ownTables.policies, rules, host, signal);
     isClosed = false;
-    if (rules === "") await rm(marker(), { force: true });
+    if (rules === "") await removeFile(marker());
     written = rules;
   }
 

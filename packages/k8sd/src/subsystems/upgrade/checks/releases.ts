@@ -1,8 +1,8 @@
-import { readdir, readlink, rm } from "node:fs/promises";
+import { readdir, readlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { isMissingFile } from "@k8sd/lib/app-error.ts";
 import { exists, readTextIfThere } from "@k8sd/lib/read-file.ts";
-import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { Host } from "../../../core/host/host.ts";
 import { readProgramVersion } from "../../../core/host/program-versions.ts";
 
@@ -91,7 +91,7 @@ export function createReleases({ paths, run, snapPackage }: Pick<Host, "paths" |
     },
 
     forget: async (id, signal) => {
-      for (const path of filesOf(unitOf(id))) await rm(path, { force: true });
+      for (const path of filesOf(unitOf(id))) await removeFile(path);
       await run(["systemctl", "reset-failed", unitOf(id)], { signal, timeoutMs: queryMs, okExitCodes: [1] });
     },
 

@@ -65,6 +65,14 @@ describe("kernel settings", () => {
     expect(await readdir(join(host.root, "etc/sysctl.d"))).toEqual(["99-sysctl.conf"]);
   });
 
+  test("leave no file when their first write was killed", async () => {
+    const { sysctlD, modulesLoadD } = host.paths;
+    await put(join(sysctlD, ".999-k8s.conf.tmp"), "");
+    await put(join(modulesLoadD, ".k8sd.conf.tmp"), "");
+    await removeTuning(host.paths);
+    expect([await readdir(sysctlD), await readdir(modulesLoadD)]).toEqual([["99-sysctl.conf"], []]);
+  });
+
   test("of the administrator stay in a file with a name like that of the tuning file", async () => {
     const theirs = join(host.root, "etc/sysctl.d/99-k8s.conf");
     await put(theirs, "net.ipv4.ip_forward = 1\n");
