@@ -6,7 +6,7 @@ import { copyOfKubeconfig, expectRejected, expectRemoved, type Identity, identit
 import { hostsUnavailable } from "../../../hosts/available.ts";
 import type { Network } from "../../../hosts/network.ts";
 import type { Host, HostSnapshot } from "../../../hosts/types.ts";
-import { createNode, createNodeNetwork } from "../../../node.ts";
+import { createNode, createNodeNetwork, waitForDaemon } from "../../../node.ts";
 import { stagedForTests } from "../../../stage.ts";
 import { joins, joinToken } from "../join/nodes.ts";
 import { fieldOf } from "../join/pods.ts";
@@ -155,6 +155,7 @@ describe.skipIf(reason !== undefined)("removal of a worker with Pods", () => {
       await refusesAll(/node-webhook.*connection refused/s);
     } finally {
       await founder.run("systemctl", "start", "k8sd");
+      await waitForDaemon(founder);
     }
   });
 
