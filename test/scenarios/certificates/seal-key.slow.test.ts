@@ -89,6 +89,7 @@ describe.skipIf(reason !== undefined)("rotation of the seal key with two control
     expect([exitCode, stderr]).toEqual([0, expect.anything()]);
     expect(stdout).toMatch(/^The key [0-9a-f]{16} encrypts the cluster's secrets\.\n$/);
     expect(stdout).not.toContain(old);
+    await expect.poll(() => keysOf(n2), { timeout: 60_000 }).toMatchObject({ count: 1 });
     await expect.poll(() => keysOf(n1), { timeout: 60_000 }).toEqual(await keysOf(n2));
     for (const host of [n1, n2]) await savesSnapshot(host);
   });
