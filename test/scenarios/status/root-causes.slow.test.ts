@@ -125,11 +125,14 @@ describe.skipIf(reason !== undefined)("the status of three control planes and a 
     const pki = "/etc/kubernetes/pki";
     const etcdctl = `/snap/k8s/current/bin/etcdctl --endpoints https://127.0.0.1:2379 --cacert ${pki}/etcd/ca.crt --cert ${pki}/apiserver-etcd-client.crt --key ${pki}/apiserver-etcd-client.key`;
     const put = `head -c 250000 /dev/urandom | ${etcdctl} put /registry/secrets/ci/s$i`;
-    await first.run("sh", "-c", `for i in $(seq 80); do ${put} || break; sleep 0.2; done`);
+    // k8sd resumes writes when a defragmentation makes room, so the client keeps writing.
+    await first.writeFile("/root/fill", `for i in $(seq 1000); do ${put} || sleep 1; sleep 0.2; done`);
+    await first.run("systemd-run", "--unit=fill", "sh", "/root/fill");
     const message = await onlyReason(
       first,
       /is full \(.* of 8\.0 MiB, mostly secrets in ci\).* each control plane in turn/,
     );
+    await first.run("systemctl", "stop", "fill");
     await inTurn((host) => followAdvice(host, message));
     await becomesReady(first);
   });
