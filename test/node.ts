@@ -66,7 +66,8 @@ export async function installDaemon(
 /** Resolves when the daemon has finished its start. */
 export async function waitForDaemon(host: InstallHost): Promise<void> {
   const deadline = Date.now() + 120_000;
-  for (;;) {
+  // Each request starts several processes, which would take the processor from the daemon.
+  for (let pauseMs = 50; ; pauseMs = Math.min(pauseMs * 1.5, 1_000)) {
     const answer = await callDaemon(host, "GET", "/core/1.0/ready").catch((error: unknown) => ({
       error: String(error),
     }));
@@ -74,7 +75,7 @@ export async function waitForDaemon(host: InstallHost): Promise<void> {
     if (Date.now() > deadline) {
       throw new Error(`k8sd is not ready after 120 s: ${answer.error}\n${await host.journal("k8sd")}`);
     }
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
