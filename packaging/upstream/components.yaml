@@ -253,8 +253,31 @@ programs:
         metallb-controller: go.universe.tf/metallb/controller
         metallb-speaker: go.universe.tf/metallb/speaker
 
+  cert-manager:
+    version: &certManager 1.21.3
+    files: [features/cert-manager-controller, features/cert-manager-acmesolver]
+    optional: true
+    sources: [go]
+    go:
+      directory: packaging/upstream/modules/go-cert-manager
+      prepare: prepare.sh
+      packages:
+        cert-manager-controller: ./controller
+        cert-manager-acmesolver: ./acmesolver
+
+  # The ACME server of tests. It is unrelated to the service manager of the same name.
+  acme-pebble:
+    version: 2.10.3
+    files: [acme/pebble]
+    optional: true
+    sources: [go]
+    go:
+      directory: packaging/upstream/modules/go-acme-pebble
+      packages:
+        pebble: github.com/letsencrypt/pebble/v2/cmd/pebble
+
   traefik:
-    version: 3.7.13
+    version: &traefik 3.7.13
     files: [features/traefik]
     optional: true
     probe: [version]
@@ -357,6 +380,16 @@ typeDefinitions:
       version: 1.6.1
       module: sigs.k8s.io/gateway-api
       path: config/crd/standard
+      # Traefik reads TCPRoutes only in this version.
+      serve: [tcproutes.gateway.networking.k8s.io/v1alpha2]
+    traefik:
+      version: *traefik
+      module: github.com/traefik/traefik/v3
+      path: docs/content/reference/dynamic-configuration
+    cert-manager:
+      version: *certManager
+      module: github.com/cert-manager/cert-manager
+      path: deploy/crds
 
 # Programs that a test host needs beside the machine's own /usr, with their libraries; a read-only layer over /usr.
 hostLayer:

@@ -14,6 +14,8 @@ interface ImageProgram {
   readonly file: string;
   /** Where the public image has the program, so that a manifest works with both. */
   readonly path: string;
+  /** For Pods that demand an unprivileged user without naming one. */
+  readonly user?: string;
 }
 
 export const imagePrograms: { readonly [K in FeatureImage]: ImageProgram } = {
@@ -29,6 +31,17 @@ export const imagePrograms: { readonly [K in FeatureImage]: ImageProgram } = {
   "metallb-controller": { entry: "metallb", file: "bin/features/metallb-controller", path: "controller" },
   "metallb-speaker": { entry: "metallb", file: "bin/features/metallb-speaker", path: "speaker" },
   traefik: { entry: "traefik", file: "bin/features/traefik", path: "bin/traefik" },
+  "cert-manager-controller": {
+    entry: "cert-manager",
+    file: "bin/features/cert-manager-controller",
+    path: "controller",
+  },
+  "cert-manager-acmesolver": {
+    entry: "cert-manager",
+    file: "bin/features/cert-manager-acmesolver",
+    path: "acmesolver",
+    user: "1000",
+  },
 };
 
 const listDeadlineMs = 10_000;
@@ -44,13 +57,14 @@ export async function makeFeatureImage(
   context: SourceContext,
   deps: { readonly run: RunCommand },
 ): Promise<Obtained & { readonly images: readonly MadeImage[] }> {
-  const { file, path } = imagePrograms[name];
+  const { file, path, user } = imagePrograms[name];
   const program = join(tree, file);
   const files = name === "busybox" ? await busyboxFiles(program, context, deps.run) : await programFiles(program, path);
   const image = makeImage({
     name: featureImages[name],
     architecture: context.architecture,
     files,
+    user,
     entrypoint: [`/${path}`],
   });
   const archive = join("images", `${name}.tar`);

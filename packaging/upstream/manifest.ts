@@ -74,6 +74,8 @@ interface TypeDefinitionModule {
   readonly module: string;
   /** The folder in the module. */
   readonly path: string;
+  /** Versions that the module has switched off and a feature needs, as `NAME/VERSION`. */
+  readonly serve: readonly string[];
 }
 
 export interface HostLayer {
@@ -208,12 +210,13 @@ function typeDefinitions(value: unknown, at: string): TypeDefinitions {
   const own = fields(value, at, ["directory", "modules"]);
   const modules = Object.entries(fields(own.modules, `${at}.modules`)).map(([name, each]) => {
     const place = `${at}.modules.${name}`;
-    const module = fields(each, place, ["version", "module", "path"]);
+    const module = fields(each, place, ["version", "module", "path", "serve"]);
     return {
       name,
       version: textOf(module.version, `${place}.version`),
       module: textOf(module.module, `${place}.module`),
       path: textOf(module.path, `${place}.path`),
+      serve: module.serve === undefined ? [] : texts(module.serve, `${place}.serve`),
     };
   });
   return { directory: textOf(own.directory, `${at}.directory`), modules };

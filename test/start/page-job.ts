@@ -39,7 +39,6 @@ const manifest = [
     kind: "Ingress",
     metadata: { name },
     spec: {
-      ingressClassName: "cilium",
       rules: [{ host: hostName, http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }],
     },
   },
@@ -49,9 +48,7 @@ const manifest = [
 export async function runPageJob(host: Host): Promise<void> {
   await host.writeFile("/root/page.yaml", manifest.map((object) => stringify(object)).join("---\n"));
   await kubectl(host, "apply", "-f", "/root/page.yaml");
-  const service = ["--namespace=kube-system", "service/cilium-ingress"];
-  await kubectl(host, "wait", ...service, "--for=create", "--timeout=110s");
-  const address = `${host.address}:${await kubectl(host, "get", ...service, "-o", "jsonpath={.spec.ports[0].nodePort}")}`;
+  const address = `${host.address}:80`;
   const curl = ["curl", "-fsS", "--noproxy", "*", "--max-time", "1", "--connect-to", `::${address}`, hostName];
   const { stdout } = await until(() => host.network.run(...curl).catch(() => undefined), {
     what: "the page",

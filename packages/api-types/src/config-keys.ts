@@ -68,11 +68,16 @@ export const configKeys = {
     meaning:
       "name servers that [CoreDNS](../features.md#dns) asks, and those of Pods on nodes that have [none of their own](../network.md#name-servers-of-pods)",
   },
+  "dns.kube-dns-label": {
+    type: "boolean",
+    default: false,
+    meaning: "label the Pods of CoreDNS [`k8s-app=kube-dns`](../features.md#dns) instead of `k8s-app=coredns`",
+  },
 
   "ingress.enabled": {
     type: "boolean",
     default: false,
-    meaning: "pass HTTP from outside to Services by [`Ingress` objects](../features.md#ingress-and-gateway)",
+    meaning: "pass HTTP from outside to Services by [`Ingress` objects](../ingress.md)",
   },
   "ingress.default-tls-secret": {
     type: "string",
@@ -82,13 +87,74 @@ export const configKeys = {
   "ingress.enable-proxy-protocol": {
     type: "boolean",
     default: false,
-    meaning: "take the visitor's address from the proxy protocol of a load balancer",
+    meaning: "take the client's address from the proxy protocol of a load balancer",
+  },
+  "ingress.default-class": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    meaning: "serve Ingresses without a [class](../ingress.md#classes), unless another class is the default",
+  },
+  "ingress.compatibility": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    meaning: "serve the [classes, annotations and CRDs](../ingress.md#classes) of ingress-nginx and Traefik",
+  },
+  "ingress.https-redirect": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    meaning: "[redirect](../ingress.md#redirect-to-https) HTTP to HTTPS for the hosts under `tls`",
+  },
+  "ingress.acme-email": {
+    type: "string",
+    default: "",
+    meaning:
+      "your address for the certificate authority; with it, the hosts under `tls` [get certificates](../ingress.md#https)",
+  },
+  "ingress.acme-server": {
+    type: "string",
+    default: "https://acme-v02.api.letsencrypt.org/directory",
+    meaning: "ACME directory of the certificate authority",
+  },
+  "ingress.acme-server-ca": {
+    type: "string",
+    default: "",
+    meaning: "CA certificates in PEM for an ACME server that has no public certificate",
+  },
+  "ingress.trusted-proxies": {
+    type: "list",
+    default: [],
+    meaning: "addresses or CIDRs of [proxies](../ingress.md#behind-a-proxy) whose `X-Forwarded-*` headers count",
+  },
+  "ingress.external-traffic-policy": {
+    type: "string",
+    default: "Local",
+    meaning: "`Local` keeps the client's address; `Cluster` lets every node accept connections",
+  },
+  "ingress.node-selector": {
+    type: "list",
+    default: [],
+    meaning: "`KEY=VALUE` labels of the [nodes that run Traefik](../ingress.md#nodes); all nodes if empty",
+  },
+  "ingress.extra-args": {
+    type: "list",
+    default: [],
+    meaning: "more arguments for Traefik, such as `--accesslog=true`",
   },
 
   "load-balancer.enabled": {
     type: "boolean",
     default: false,
     meaning: "give Services of type LoadBalancer [an address](../features.md#load-balancer)",
+  },
+  "load-balancer.node-addresses": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    meaning:
+      "while there is no pool, give these Services the [nodes' own addresses](../features.md#load-balancer); needs no `load-balancer.enabled`",
   },
   "load-balancer.cidrs": {
     type: "list",
@@ -131,7 +197,13 @@ export const configKeys = {
   "gateway.enabled": {
     type: "boolean",
     default: false,
-    meaning: "pass HTTP from outside to Services by [objects of the Gateway API](../features.md#ingress-and-gateway)",
+    meaning: "pass HTTP from outside to Services by [objects of the Gateway API](../gateway.md)",
+  },
+  "gateway.all-listeners": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    meaning: "serve [listeners](../gateway.md#listeners) on any port and of every GatewayClass that names Traefik",
   },
 
   "metrics-server.enabled": {

@@ -27,6 +27,8 @@ export const featureStates = z.record(
     working: z.boolean(),
     message: z.string(),
     version: z.string(),
+    /** The users' objects that the feature does not serve as they ask. */
+    notes: z.array(z.object({ name: z.string(), reason: z.string(), message: z.string() })).optional(),
     /** Time of the last change, in milliseconds since the Unix epoch. */
     at: z.number(),
   }),

@@ -15,6 +15,8 @@ export interface ImageOptions {
   /** Arguments of the entrypoint when a Pod has none. */
   readonly command?: readonly string[];
   readonly ports?: readonly number[];
+  /** Default: root. */
+  readonly user?: string | undefined;
 }
 
 export interface Image {
@@ -42,6 +44,7 @@ export function makeImage(options: ImageOptions): Image {
       Env: ["PATH=/bin"],
       Entrypoint: options.entrypoint,
       ...(options.command === undefined ? {} : { Cmd: options.command }),
+      ...(options.user === undefined ? {} : { User: options.user }),
       WorkingDir: "/",
       ...(options.ports === undefined
         ? {}

@@ -7,7 +7,7 @@ import type { RunCommand } from "../run-command.ts";
 import { goEnvironment } from "./go-build.ts";
 import type { Obtained, SourceContext } from "./source.ts";
 
-/** Two modules of 1 MB each. */
+/** The largest module has 15 MB. */
 const downloadDeadlineMs = 300_000;
 
 /** Writes `manifests/NAME.json` below the tree: a list with all CustomResourceDefinitions of a module's folder. */
@@ -19,7 +19,7 @@ export async function typeDefinitionsFromGo(
 ): Promise<Obtained> {
   const manifests = join(context.tree, "manifests");
   await mkdir(manifests, { recursive: true });
-  for (const { name, module, version, path } of definitions.modules) {
+  for (const { name, module, version, path, serve } of definitions.modules) {
     const printed = await deps.run({
       program: "go",
       args: ["mod", "download", "-json", `${module}@v${version}`],
@@ -29,7 +29,7 @@ export async function typeDefinitionsFromGo(
       deadlineMs: downloadDeadlineMs,
     });
     const { Dir } = JSON.parse(printed) as { readonly Dir: string };
-    const items = await readTypeDefinitions(join(Dir, path));
+    const items = (await readTypeDefinitions(join(Dir, path))).map((each) => withServed(each, serve));
     // One JSON file is read in milliseconds; the YAML files take a second.
     const list = { apiVersion: "v1", kind: "List", items };
     await writeFile(join(manifests, `${name}.json`), `${JSON.stringify(list)}\n`);
@@ -39,7 +39,7 @@ export async function typeDefinitionsFromGo(
 }
 
 /** Reads the YAML files of a folder in the order of their names. Other objects in them, such as policies, are left out. */
-export async function readTypeDefinitions(folder: string): Promise<readonly object[]> {
+export async function readTypeDefinitions(folder: string): Promise<readonly TypeDefinition[]> {
   const files = (await readdir(folder)).filter((name) => name.endsWith(".yaml")).toSorted();
   const texts = await Promise.all(files.map((name) => readFile(join(folder, name), "utf8")));
   const found = texts
@@ -49,6 +49,18 @@ export async function readTypeDefinitions(folder: string): Promise<readonly obje
   return found;
 }
 
-function isTypeDefinition(value: unknown): value is object {
+interface TypeDefinition {
+  readonly metadata: { readonly name: string };
+  readonly spec: { readonly versions: readonly { readonly name: string; readonly served: boolean }[] };
+}
+
+function withServed({ metadata, spec, ...rest }: TypeDefinition, serve: readonly string[]): TypeDefinition {
+  const versions = spec.versions.map((each) =>
+    serve.includes(`${metadata.name}/${each.name}`) ? { ...each, served: true } : each,
+  );
+  return { ...rest, metadata, spec: { ...spec, versions } };
+}
+
+function isTypeDefinition(value: unknown): value is TypeDefinition {
   return typeof value === "object" && value !== null && Reflect.get(value, "kind") === "CustomResourceDefinition";
 }

@@ -7,8 +7,9 @@ import { ledgerSet } from "./workloads.ts";
 
 const within = { timeout: 300_000, interval: 1_000 };
 
-async function reports(feature: string, message: string): Promise<void> {
-  await expect.poll(() => featureMessages(sharedCluster().founder, feature), within).toEqual([message]);
+async function reports(feature: string, message: string | RegExp): Promise<void> {
+  const expected = typeof message === "string" ? message : expect.stringMatching(message);
+  await expect.poll(() => featureMessages(sharedCluster().founder, feature), within).toEqual([expected]);
 }
 
 async function inPod(pod: string, ...command: string[]): Promise<string> {
@@ -51,7 +52,7 @@ test("load-balancer gives a Service an address that another machine reaches", as
 
 test("ingress routes HTTP and HTTPS by host name", async () => {
   const { founder, client } = sharedCluster();
-  await reports("ingress", "enabled");
+  await reports("ingress", /^enabled at 10\.77\.0\.20\d, 0 hosts$/);
   await apply(founder, [...webServer, ...routes.filter(({ kind }) => kind === "Ingress")]);
   const address = await addressOf("ingress");
   for (const scheme of ["http", "https"]) {

@@ -44,7 +44,7 @@ describe.skipIf(reason !== undefined)("ingress and gateway", () => {
     const messages = () => featureMessages(host, "load-balancer", "ingress", "gateway");
     await expect
       .poll(messages, { timeout: 300_000, interval: 1_000 })
-      .toEqual(["enabled, L2 mode", "enabled", "enabled"]);
+      .toEqual(["enabled, L2 mode", "enabled at 10.77.0.200, 0 hosts", "enabled"]);
     await apply(host, [...webServer, ...routes]);
     const address = await service(".status.loadBalancer.ingress[0].ip");
     await reads(visitor, "http://ingress.test", address, `ingress.test: ${visitor.address}`);
@@ -64,7 +64,7 @@ describe.skipIf(reason !== undefined)("ingress and gateway", () => {
     await host.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "9", ...subject, ...files);
     const pair = ["--cert=/tmp/site.crt", "--key=/tmp/site.key"];
     await kubectl(host, "-n", "kube-system", "create", "secret", "tls", "site", ...pair);
-    await expect.poll(message, { timeout: 60_000 }).toBe("enabled");
+    await expect.poll(message, { timeout: 60_000 }).toBe("enabled at 10.77.0.200, 1 host");
     const address = await service(".status.loadBalancer.ingress[0].ip");
     const connect = `openssl s_client -connect ${address}:443 -servername ingress.test </dev/null 2>/dev/null`;
     const certificate = async () =>
@@ -89,10 +89,10 @@ describe.skipIf(reason !== undefined)("ingress and gateway", () => {
     await expect.poll(answer, { timeout: 120_000, interval: 1_000 }).toContain("ingress.test: 203.0.113.9");
   });
 
-  test("answer at the ports of the node without a load balancer, and only the enabled one", async () => {
+  test("respond at port 80 of the node without a load balancer, and only the enabled one", async () => {
     const off = await k8s(host, ["disable", "load-balancer", "gateway"]);
     expect(off.exitCode, off.stderr).toBe(0);
-    const node = `${host.address}:${await service(".spec.ports[0].nodePort")}`;
+    const node = host.address;
     await reads(visitor, "http://gateway.test", node, "404 page not found");
     await reads(visitor, "http://ingress.test", node, `ingress.test: ${visitor.address}`);
   });

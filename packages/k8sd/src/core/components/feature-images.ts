@@ -11,6 +11,9 @@ export const featureImages = {
   "metallb-controller": "quay.io/metallb/controller:v0.16.2",
   "metallb-speaker": "quay.io/metallb/speaker:v0.16.2",
   traefik: "docker.io/library/traefik:v3.7.13",
+  "cert-manager-controller": "quay.io/jetstack/cert-manager-controller:v1.21.3",
+  /** Responds to one challenge of the certificate authority. */
+  "cert-manager-acmesolver": "quay.io/jetstack/cert-manager-acmesolver:v1.21.3",
 } as const;
 export type FeatureImage = keyof typeof featureImages;
 

@@ -93,6 +93,13 @@ const dependencies: readonly Dependency[] = [
     remedy: "Add the router to the annotation.",
     holds: ({ annotations }) => annotations?.[annotation.bgpPeers] !== undefined,
   },
+  disabled("ingress", ["ingress.acme-"]),
+  {
+    keys: ["ingress.acme-server"],
+    condition: "ingress.acme-email is empty",
+    remedy: "Set ingress.acme-email to use it.",
+    holds: ({ ingress }) => ingress["acme-email"] === "",
+  },
   // The gateway shares the ingress's proxy.
   { ...disabled("ingress", ["ingress."]), holds: ({ ingress, gateway }) => !ingress.enabled && !gateway.enabled },
   disabled("local-storage", ["local-storage."]),
@@ -126,9 +133,9 @@ const isEmpty = (value: unknown): boolean => !value || (typeof value === "object
  */
 export function dormantSettings(config: ClusterConfig, file: BootstrapConfig = {}): readonly Problem[] {
   const [resolved, values] = [applyDefaults(config), toUserFacing(config)];
-  const chosen = allConfigKeys.filter(({ path, default: usual }) => {
+  const chosen = allConfigKeys.filter(({ path, default: usual, newClusterDefault }) => {
     const value = valueAt(values, path) ?? usual;
-    return !path.endsWith(".enabled") && !isDeepStrictEqual(value, usual);
+    return !path.endsWith(".enabled") && ![usual, newClusterDefault].some((each) => isDeepStrictEqual(value, each));
   });
   const given = [
     ...chosen.map(({ path }) => path),

@@ -6,6 +6,7 @@ import { argumentProblems } from "./arguments.ts";
 import { bgpPeerProblems } from "./bgp-peers.ts";
 import { datastoreServers } from "./datastore-servers.ts";
 import { encryptionProblems } from "./encryption.ts";
+import { ingressProblems } from "./ingress.ts";
 import { loadBalancerOverlaps, loadBalancerValues, missingBgpKeys } from "./load-balancer.ts";
 import { nodePrefix } from "./pod-ranges.ts";
 import { type Problem, problem, throwProblems } from "./problems.ts";
@@ -214,19 +215,6 @@ const taints: Rule = ({ kubelet }) =>
       ),
     );
 
-/** Traefik takes the name of a Secret in kube-system. */
-const defaultTlsSecret: Rule = ({ ingress }) => {
-  const name = ingress["default-tls-secret"] ?? "";
-  if (name === "" || isObjectName(name)) return [];
-  return [
-    problem(
-      "ingress.default-tls-secret",
-      `ingress.default-tls-secret ${q(name)} is not the name of a Secret`,
-      "Give the name of a TLS Secret in the namespace kube-system, without the namespace.",
-    ),
-  ];
-};
-
 const rules: readonly Rule[] = [
   cidrSyntax("pod-cidr", "pod CIDR"),
   cidrSyntax("service-cidr", "service CIDR"),
@@ -250,14 +238,9 @@ const rules: readonly Rule[] = [
   loadBalancerValues,
   bgpPeerProblems,
   tunnelPortProblems,
-  defaultTlsSecret,
+  ingressProblems,
   encryptionProblems,
 ];
-
-/** Kubernetes' rule for the names of most objects. */
-function isObjectName(name: string): boolean {
-  return name.length <= 253 && name.split(".").every((part) => /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(part));
-}
 
 type Span = Pick<Cidr, "family" | "first" | "last" | "text">;
 

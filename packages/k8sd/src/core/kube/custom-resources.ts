@@ -1,5 +1,14 @@
 /** The custom resources that k8sd applies and that have no published types, with the fields that k8sd sets. */
-export type CustomResource = IpAddressPool | L2Advertisement | BgpAdvertisement | BgpPeer | Upgrade;
+export type CustomResource =
+  | IpAddressPool
+  | L2Advertisement
+  | BgpAdvertisement
+  | BgpPeer
+  | IngressRoute
+  | Middleware
+  | ClusterIssuer
+  | Certificate
+  | Upgrade;
 
 interface IpAddressPool {
   apiVersion: "metallb.io/v1beta1";
@@ -30,6 +39,55 @@ export interface BgpPeer {
     peerPort: number;
     nodeSelectors?: { matchLabels: Record<string, string> }[];
   };
+}
+
+export interface IngressRoute {
+  apiVersion: "traefik.io/v1alpha1";
+  kind: "IngressRoute";
+  spec: {
+    ingressClassName?: string;
+    entryPoints: string[];
+    routes: {
+      match: string;
+      priority: number;
+      middlewares: { name: string }[];
+      services: { kind: "TraefikService"; name: string }[];
+    }[];
+  };
+}
+
+interface Middleware {
+  apiVersion: "traefik.io/v1alpha1";
+  kind: "Middleware";
+  spec: { ipAllowList: { sourceRange: string[] } };
+}
+
+export interface ClusterIssuer {
+  apiVersion: "cert-manager.io/v1";
+  kind: "ClusterIssuer";
+  spec: {
+    acme: {
+      email: string;
+      server: string;
+      caBundle?: string;
+      privateKeySecretRef: { name: string };
+      solvers: {
+        http01: {
+          ingress: {
+            ingressClassName: string;
+            serviceType: "ClusterIP";
+            ingressTemplate: { metadata: { annotations: Record<string, string> } };
+          };
+        };
+      }[];
+    };
+  };
+}
+
+interface Certificate {
+  apiVersion: "cert-manager.io/v1";
+  kind: "Certificate";
+  spec: { secretName: string; dnsNames: string[]; issuerRef: { kind: "ClusterIssuer"; name: string } };
 }
 
 /** Has only a status, which is written separately. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isKind } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
-import type { KubeClient, WatchOptions } from "./kube-client.ts";
+import type { KubeClient, Selectors, WatchOptions } from "./kube-client.ts";
 import type { KubeObject, Resource } from "./resources.ts";
 
 /** Enough for the Pods of a large cluster. */
@@ -15,7 +15,7 @@ const reopenMs = 200;
  * Follows all objects of a type until the signal or an error.
  * @param reduce returns what is kept of an object; undefined to leave it out
  * @param seen is called with the kept parts, by `NAMESPACE/NAME`, after each change
- * @param fieldSelector default: all objects
+ * @param selectors default: all objects
  */
 export async function followObjects<T extends KubeObject, Kept>(
   kube: Pick<KubeClient, "list" | "watch">,
@@ -23,9 +23,9 @@ export async function followObjects<T extends KubeObject, Kept>(
   reduce: (object: T) => Kept | undefined,
   seen: (objects: ReadonlyMap<string, Kept>) => void,
   signal: AbortSignal,
-  fieldSelector = "",
+  selectors: Selectors = {},
 ): Promise<never> {
-  const options = { signal, ...(fieldSelector === "" ? {} : { fieldSelector }) };
+  const options = { signal, ...selectors };
   for (;;) {
     const objects = new Map<string, Kept>();
     /** @returns false when nothing changed in what is kept */

@@ -16,10 +16,13 @@ interface ReadOptions extends CallOptions {
   readonly onlyMetadata?: boolean;
 }
 
-export interface ListOptions extends ReadOptions {
-  readonly namespace?: string;
+export interface Selectors {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+}
+
+export interface ListOptions extends ReadOptions, Selectors {
+  readonly namespace?: string;
   /** Reads the list in parts of this many objects, because an answer has a largest size. */
   readonly pageSize?: number;
 }
@@ -29,9 +32,8 @@ export interface KubeList<T extends KubeObject> {
   readonly resourceVersion: string;
 }
 
-export interface WatchOptions {
+export interface WatchOptions extends Selectors {
   readonly resourceVersion: string;
-  readonly fieldSelector?: string;
   readonly signal: AbortSignal;
 }
 
@@ -60,20 +62,20 @@ export interface KubeClient extends Disposable {
   /** Evicts a Pod. Errors of kind "conflict" or "unavailable" mean that its disruption budget does not allow it now. */
   evict(ref: { readonly namespace: string; readonly name: string }, options: CallOptions): Promise<void>;
   /** JSON merge patch: null removes a field. */
-  patch<T extends KubeObject>(resource: Resource<T>, ref: NamedRef, patch: object, options: CallOptions): Promise<T>;
+  patch<T extends KubeObject>(resource: Resource<T>, ref: NamedRef, patch: object, options: WriteOptions): Promise<T>;
   /**
    * Creates or changes an object so that it has all fields of the manifest, also those that others have changed (server-side
    * apply). Fields of an earlier manifest that are not in this one are removed.
    */
-  apply(manifest: Manifest, options: ApplyOptions): Promise<KubeObject>;
+  apply(manifest: Manifest, options: WriteOptions): Promise<KubeObject>;
   /** @returns false when there was nothing to delete */
   delete(resource: Resource<KubeObject>, ref: NamedRef, options: DeleteOptions): Promise<boolean>;
   /** Reads any other path as text: `/readyz`, `/version`, a Pod's log. */
   raw(path: `/${string}`, options: CallOptions): Promise<string>;
 }
 
-interface ApplyOptions extends CallOptions {
-  /** Default: k8sd's own. */
+interface WriteOptions extends CallOptions {
+  /** Owns the written fields. Default for `apply`: k8sd's own. */
   readonly fieldManager?: string;
 }
 
@@ -127,10 +129,10 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
 
   async function* watch<T extends KubeObject>(
     resource: Resource<T>,
-    { resourceVersion, fieldSelector, signal }: WatchOptions,
+    { resourceVersion, labelSelector, fieldSelector, signal }: WatchOptions,
   ): AsyncGenerator<Change<T>> {
     const options = { watch: "1", allowWatchBookmarks: "true", timeoutSeconds: String(watchSeconds), resourceVersion };
-    const path = `${resourcePath(resource, {})}${query({ ...options, fieldSelector })}`;
+    const path = `${resourcePath(resource, {})}${query({ ...options, labelSelector, fieldSelector })}`;
     const what = `watch ${resource.plural}`;
     const deadlineMs = watchSeconds * 1000 + defaultDeadlineMs;
     for await (const line of transport.lines({ what, method: "GET", path, signal, deadlineMs })) {
@@ -171,7 +173,7 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
         {
           what: `change ${title(resource, ref)}`,
           method: "PATCH",
-          path: resourcePath(resource, ref),
+          path: `${resourcePath(resource, ref)}${query({ fieldManager: options.fieldManager })}`,
           body: patch,
           contentType: "application/merge-patch+json",
         },

@@ -1,5 +1,11 @@
 import type { ILabelSelector, IObjectMeta } from "@kubernetes-models/apimachinery/apis/meta/v1";
 import type { IGatewayClass } from "@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/GatewayClass";
+import type {
+  IMutatingAdmissionPolicy,
+  IMutatingAdmissionPolicyBinding,
+  IValidatingAdmissionPolicy,
+  IValidatingAdmissionPolicyBinding,
+} from "kubernetes-models/admissionregistration.k8s.io/v1";
 import type { ICustomResourceDefinition } from "kubernetes-models/apiextensions.k8s.io/v1";
 import type { IAPIService } from "kubernetes-models/apiregistration.k8s.io/v1";
 import type { IDaemonSet, IDeployment } from "kubernetes-models/apps/v1";
@@ -7,6 +13,7 @@ import type { ICertificateSigningRequest } from "kubernetes-models/certificates.
 import type { ILease } from "kubernetes-models/coordination.k8s.io/v1";
 import type { IEndpointSlice } from "kubernetes-models/discovery.k8s.io/v1";
 import type {
+  IIngress,
   IIngressClass,
   INetworkPolicy,
   INetworkPolicyPeer,
@@ -74,7 +81,10 @@ export type Manifest = Applied<
   | IDaemonSet
   | IDeployment
   | IGatewayClass
+  | IIngress
   | IIngressClass
+  | IMutatingAdmissionPolicy
+  | IMutatingAdmissionPolicyBinding
   | INamespace
   | IPod
   | IPodDisruptionBudget
@@ -84,6 +94,8 @@ export type Manifest = Applied<
   | IService
   | IServiceAccount
   | IStorageClass
+  | IValidatingAdmissionPolicy
+  | IValidatingAdmissionPolicyBinding
   | CustomResource
 >;
 
@@ -116,11 +128,14 @@ export type ConfigMap = Observed<IConfigMap>;
 export type CustomResourceDefinition = Observed<ICustomResourceDefinition>;
 export type EndpointSlice = Observed<IEndpointSlice>;
 export type Event = Observed<IEvent>;
+export type Ingress = Observed<IIngress>;
+export type IngressClass = Observed<IIngressClass>;
 export type Lease = Observed<ILease>;
 export type NetworkPolicy = Observed<INetworkPolicy>;
 export type Node = Observed<INode>;
 export type Pod = Observed<IPod>;
 export type Secret = Observed<ISecret>;
+export type Service = Observed<IService>;
 
 /** The API path of a type of objects. */
 export interface Resource<T extends KubeObject> {
@@ -136,6 +151,17 @@ export const nodes: Resource<Node> = { api: "/api/v1", plural: "nodes", namespac
 export const configMaps: Resource<ConfigMap> = { api: "/api/v1", plural: "configmaps", namespaced: true };
 export const secrets: Resource<Secret> = { api: "/api/v1", plural: "secrets", namespaced: true };
 export const pods: Resource<Pod> = { api: "/api/v1", plural: "pods", namespaced: true };
+export const services: Resource<Service> = { api: "/api/v1", plural: "services", namespaced: true };
+export const ingresses: Resource<Ingress> = {
+  api: "/apis/networking.k8s.io/v1",
+  plural: "ingresses",
+  namespaced: true,
+};
+export const ingressClasses: Resource<IngressClass> = {
+  api: "/apis/networking.k8s.io/v1",
+  plural: "ingressclasses",
+  namespaced: false,
+};
 export const namespaces: Resource<KubeObject> = { api: "/api/v1", plural: "namespaces", namespaced: false };
 export const networkPolicies: Resource<NetworkPolicy> = {
   api: "/apis/networking.k8s.io/v1",

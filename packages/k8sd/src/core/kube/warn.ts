@@ -1,18 +1,19 @@
+import { defined } from "../config/defaults.ts";
 import type { KubeClient } from "./kube-client.ts";
 import { type Event, events, type ObjectMeta } from "./resources.ts";
 
-/** Shows a problem of an object without a namespace in `kubectl describe` and `kubectl get events`, for an hour. */
+/** Shows a problem of an object in `kubectl describe` and `kubectl get events`, for an hour. */
 export async function warnAbout(
   about: { readonly apiVersion: string; readonly kind: string; readonly metadata?: ObjectMeta | undefined },
   { reason, message }: { readonly reason: string; readonly message: string },
   kube: KubeClient,
   { now, signal }: { readonly now: number; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { apiVersion, kind, metadata: { name = "", uid } = {} } = about;
+  const { apiVersion, kind, metadata: { name = "", namespace, uid } = {} } = about;
   const at = new Date(now).toISOString().replace(/\.\d+Z$/, "Z");
   const event: Event = {
-    metadata: { namespace: "default", name: `${name}.${now.toString(16)}` },
-    involvedObject: { apiVersion, kind, name, ...(uid === undefined ? {} : { uid }) },
+    metadata: { namespace: namespace ?? "default", name: `${name.slice(0, maxName)}.${now.toString(16)}` },
+    involvedObject: { apiVersion, kind, name, ...defined({ namespace, uid }) },
     type: "Warning",
     reason,
     message: message.slice(0, maxMessage),
@@ -25,3 +26,5 @@ export async function warnAbout(
 
 /** Kubernetes refuses longer ones. */
 const maxMessage = 1024;
+/** Leaves room for the time in a name of 253 characters. */
+const maxName = 240;

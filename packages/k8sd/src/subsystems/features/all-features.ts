@@ -1,3 +1,4 @@
+import { certManager } from "./cert-manager/cert-manager.ts";
 import type { Feature } from "./common/feature.ts";
 import { dns } from "./dns/dns.ts";
 import { gateway } from "./gateway/gateway.ts";
@@ -6,6 +7,7 @@ import { loadBalancer } from "./load-balancer/load-balancer.ts";
 import { localStorage } from "./local-storage/local-storage.ts";
 import { metricsServer } from "./metrics-server/metrics-server.ts";
 import { network } from "./network/network.ts";
+import { serviceAddresses } from "./service-addresses/service-addresses.ts";
 import { traefik } from "./traefik/traefik.ts";
 
 /**
@@ -19,8 +21,10 @@ export const allFeatures: readonly Feature[] = [
   network,
   dns,
   loadBalancer,
+  serviceAddresses,
   traefik,
   ingress,
+  certManager,
   gateway,
   localStorage,
   metricsServer,

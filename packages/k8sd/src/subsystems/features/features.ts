@@ -1,4 +1,5 @@
 import type { Core } from "../../core/core.ts";
+import { listeningPorts } from "../../core/host/listening-ports.ts";
 import { createUpgradeRecords } from "../../core/ledger/upgrade-records.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { operation } from "../../core/operations/operation.ts";
@@ -10,6 +11,7 @@ import { purgeOperation } from "./purge/plan.ts";
 import { createPurge } from "./purge/purge.ts";
 import { featureRoutes } from "./routes.ts";
 import { runFeatures } from "./run-features.ts";
+import { reportPorts } from "./service-addresses/report-ports.ts";
 
 /** DNS, ingress, load balancer and the other parts of a cluster that run in Pods. */
 export function createFeatures(core: Core): Subsystem {
@@ -31,6 +33,17 @@ export function createFeatures(core: Core): Subsystem {
     operations: [
       operation(purgeOperation, { input: storedAsIs(), executors: createPurgeExecutors(core), usesMember: true }),
     ],
-    memberControllers: (member) => [member.hasApiServer && member.afterApiServer(controller(member))],
+    memberControllers: (member) => [
+      member.hasApiServer && member.afterApiServer(controller(member)),
+      member.node.kubernetes &&
+        member.afterApiServer(
+          reportPorts({
+            name: member.node.spec.name,
+            config: core.config,
+            kube: member.kubeAs("kubelet"),
+            listening: listeningPorts,
+          }),
+        ),
+    ],
   };
 }

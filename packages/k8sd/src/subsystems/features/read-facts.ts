@@ -9,20 +9,11 @@ import {
 } from "../../core/kube/resources.ts";
 import type { FeatureFacts } from "./common/feature.ts";
 import { isOurs } from "./common/ownership.ts";
-import { hasGateways } from "./gateway/has-gateways.ts";
 
 /** Reads from the cluster what the features' objects depend on besides the configuration. */
 export async function readFacts(kube: KubeClient, signal: AbortSignal): Promise<Omit<FeatureFacts, "config">> {
-  const [machines, classes, withGateways] = await Promise.all([
-    kube.list(nodes, { signal }),
-    kube.list(storageClasses, { signal }),
-    hasGateways(kube, signal),
-  ]);
-  return {
-    ...countNodes(machines.items),
-    hasGateways: withGateways,
-    otherDefaultClass: otherDefault(classes.items),
-  };
+  const [machines, classes] = await Promise.all([kube.list(nodes, { signal }), kube.list(storageClasses, { signal })]);
+  return { ...countNodes(machines.items), otherDefaultClass: otherDefault(classes.items) };
 }
 
 /** Features tolerate the taints of control planes, and those that Kubernetes sets for a time. */

@@ -6,6 +6,7 @@ import type { Logger } from "pino";
 import { type ImageDigests, readImageDigests, withDigests } from "../../core/components/image-digests.ts";
 import { applyDefaults } from "../../core/config/defaults.ts";
 import { withDnsAddress } from "../../core/config/dns-address.ts";
+import type { ResolvedClusterConfig } from "../../core/config/types.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import type { Manifest } from "../../core/kube/resources.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
@@ -16,9 +17,11 @@ import { allFeatures, retiredFeatures } from "./all-features.ts";
 import { applyFeature, readTypes } from "./apply-feature.ts";
 import { marked } from "./common/compare-object.ts";
 import type { Feature, Observation } from "./common/feature.ts";
-import { createFeatureRecords, type FeatureRecords, type FeatureState } from "./common/records.ts";
+import { createFeatureRecords, type FeatureRecords } from "./common/records.ts";
 import { readCrdOwners } from "./crd-owners.ts";
 import { readFacts } from "./read-facts.ts";
+import { recordState } from "./record-state.ts";
+import { createChangeWatcher } from "./watch-changes.ts";
 
 export interface FeaturesDeps {
   readonly config: Pick<KnownConfig, "current">;
@@ -99,10 +102,19 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
   let seen: unknown;
   let lookedAt = Number.NEGATIVE_INFINITY;
   let pauseMs = calmMs;
-  let types: readonly Manifest[] | undefined;
+  const types = new Map<string, readonly Manifest[]>();
   let digests: ImageDigests | undefined;
   const compared = new Set<string>();
   let comparedVersion: string | undefined;
+  const changes = createChangeWatcher(deps.kube);
+
+  async function typesFor(config: ResolvedClusterConfig): Promise<readonly Manifest[]> {
+    const files = feature.typeDefinitions?.(config) ?? [];
+    for (const file of files.filter((each) => !types.has(each))) {
+      types.set(file, (await readTypes(deps.manifests, [file])).map(markedFor(feature)));
+    }
+    return files.flatMap((file) => types.get(file) ?? []);
+  }
 
   /** @returns the other tools whose CRDs the feature uses */
   async function followCrds(crds: readonly Manifest[], kube: KubeClient, signal: AbortSignal) {
@@ -124,24 +136,27 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
     const config = withDnsAddress(applyDefaults(stored));
     if (!feature.enabled(config)) {
       compared.clear();
+      changes.follow([], signal);
       const gone = await applyFeature(feature.name, [], { kube, records, compared }, signal);
-      await recordState(feature, undefined, { records, now: deps.now }, signal);
+      await recordState(feature, undefined, { ...deps, records }, signal);
       return gone;
     }
-    const facts = { config, ...(await readFacts(kube, signal)) };
-    types ??= (await readTypes(deps.manifests, feature.typeDefinitions ?? [])).map(markedFor(feature));
+    const facts = { config, ...(await readFacts(kube, signal)), ...(await feature.read?.(config, kube, signal)) };
+    changes.follow(feature.watches?.(facts) ?? [], signal);
+    const crds = await typesFor(config);
     digests ??= await readImageDigests(deps.manifests);
-    const wanted = [...types, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
-    const others = await followCrds(types, kube, signal);
+    const wanted = [...crds, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
+    const others = await followCrds(crds, kube, signal);
     if (others.length > 0) await feature.refuseCrds?.(kube, signal);
     await feature.refuse?.(kube, signal);
     const gone = await applyFeature(feature.name, wanted, { kube, records, compared }, signal);
+    await feature.adjust?.(facts, kube, signal);
     const observation = await feature.observe(facts, kube, withDeadline(signal, observeMs));
     if (feature.name === "dns" && observation.working && !stored.kubelet["cluster-dns"]) {
       // After an upgrade. Until now, Pods used the name servers of their machines.
       await createLedger(await deps.datastore()).changeConfig({ id: randomUUID(), next: withDnsAddress }, signal);
     }
-    await recordState(feature, withCrdOwners(observation, others), { records, now: deps.now }, signal);
+    await recordState(feature, withCrdOwners(observation, others), { ...deps, records }, signal);
     return gone && observation.working;
   }
 
@@ -149,6 +164,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
     name: `feature ${feature.name}`,
     reconcile: async (signal) => {
       const known = deps.config.current();
+      if (changes.take()) lookedAt = Number.NEGATIVE_INFINITY;
       if (known === seen && performance.now() - lookedAt < pauseMs) return lookMs;
       const records = createFeatureRecords(await deps.datastore());
       const done = await keep(records, signal).catch(async (error: unknown) => {
@@ -157,7 +173,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
         // The API server went away meanwhile, which tells nothing of the feature.
         if (!(await isReady(await deps.kube(), signal))) return false;
         const observation = { working: false, reason: errorReport(error) } as const;
-        await recordState(feature, observation, { records, now: deps.now }, signal);
+        await recordState(feature, observation, { ...deps, records }, signal);
         throw error;
       });
       const isNew = known !== seen || pauseMs === calmMs;
@@ -173,8 +189,8 @@ function withCrdOwners(observation: Observation, others: readonly string[]): Obs
   if (others.length === 0) return observation;
   const note = `uses the CRDs of ${others.join(", ")}, which k8sd does not update or delete`;
   return observation.working
-    ? { working: true, message: `${observation.message}; ${note}` }
-    : { working: false, reason: `${observation.reason} (${note})` };
+    ? { ...observation, message: `${observation.message}; ${note}` }
+    : { ...observation, reason: `${observation.reason} (${note})` };
 }
 
 function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Controller {
@@ -205,26 +221,4 @@ async function isReady(kube: KubeClient, signal: AbortSignal): Promise<boolean> 
     () => true,
     () => false,
   );
-}
-
-/** Writes only what differs. Undefined for a disabled feature. */
-async function recordState(
-  { name, version }: Feature,
-  observation: Observation | undefined,
-  { records, now }: { readonly records: FeatureRecords; readonly now: () => number },
-  signal: AbortSignal,
-): Promise<void> {
-  const seen = await records.read(name, signal);
-  const before = seen?.value.state;
-  if (observation === undefined) {
-    if (seen !== undefined && before !== undefined) {
-      await records.write({ feature: name, objects: seen.value.objects }, seen, signal);
-    }
-    return;
-  }
-  const { working } = observation;
-  const message = working ? observation.message : `not ready: ${observation.reason.replaceAll(/\s+/g, " ")}`;
-  if (before?.working === working && before.message === message && before.version === version) return;
-  const state: FeatureState = { working, message, version, at: now() };
-  await records.write({ feature: name, objects: seen?.value.objects ?? [], state }, seen, signal);
 }

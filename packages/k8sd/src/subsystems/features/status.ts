@@ -4,6 +4,7 @@ import type { ClusterConfig } from "../../core/config/types.ts";
 import type { Host } from "../../core/host/host.ts";
 import type { Connections } from "../../core/node/connections.ts";
 import type { NodeKey } from "../../core/node/key.ts";
+import type { Notice } from "../../core/node/notices.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import { connectToAnyControlPlane } from "../../core/peers/any-control-plane.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
@@ -57,6 +58,17 @@ export function featureStatuses(
     "local-storage": statusOf("local-storage"),
     "metrics-server": statusOf("metrics-server"),
   };
+}
+
+/** Parts whose problems no feature's line in the status shows. */
+const withoutLine: readonly string[] = ["cert-manager", "service-addresses"];
+
+/** The users' objects that are not served as they ask. They never make the cluster "not ready". */
+export function featureNotes(states: FeatureStates = {}): readonly (Notice & { readonly name: string })[] {
+  return Object.entries(states).flatMap(([name, { working, message, notes = [] }]) => {
+    const own = working || !withoutLine.includes(name) ? [] : [{ name, reason: "NotReady", message }];
+    return [...own, ...notes].map((note) => ({ ...note, harmless: true as const }));
+  });
 }
 
 export interface FeatureStatesDeps {

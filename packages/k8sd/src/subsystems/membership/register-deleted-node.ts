@@ -50,11 +50,11 @@ export function registerDeletedNode(deps: RegisterNodeDeps): Controller {
       }
     };
     const either = AbortSignal.any([signal, missing.signal]);
-    await followObjects(client, nodes, () => true as const, seen, either, `metadata.name=${name}`).catch(
-      (error: unknown) => {
-        if (!missing.signal.aborted) throw error;
-      },
-    );
+    await followObjects(client, nodes, () => true as const, seen, either, {
+      fieldSelector: `metadata.name=${name}`,
+    }).catch((error: unknown) => {
+      if (!missing.signal.aborted) throw error;
+    });
   }
 
   function report(name: string, remedy: string): void {

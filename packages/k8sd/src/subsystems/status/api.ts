@@ -18,7 +18,7 @@ import type { LocalNode } from "../../core/node/record.ts";
 import type { NodeIdentity } from "../../core/node-db/identity.ts";
 import { meshLinks, meshStatus } from "../../core/peers/mesh-status.ts";
 import type { MemberMesh } from "../../core/peers/run-mesh.ts";
-import { createFeatureStates, featureStatuses } from "../features/status.ts";
+import { createFeatureStates, featureNotes, featureStatuses } from "../features/status.ts";
 import { nodeHistory } from "./history.ts";
 import { createNodeObserver, type ObserverDeps, type ObserverSources } from "./observe-node.ts";
 import { ownTaints } from "./own-taints.ts";
@@ -100,7 +100,11 @@ export function createStatusApi(deps: StatusDeps, { samples, ...sources }: Statu
       ]);
       const at = new Date(now()).toISOString();
       const away = withoutVoteNotice(withoutVote, deps.contact);
-      const noted = [...notices.all(), ...(away === undefined ? [] : [{ name: "ControlPlanesVote", ...away }])];
+      const noted = [
+        ...notices.all(),
+        ...(away === undefined ? [] : [{ name: "ControlPlanesVote", ...away }]),
+        ...featureNotes(await known),
+      ];
       const conditions = rootCausesFirst([
         ...findings,
         ...noted.map((notice) => ({ ...notice, ok: false, "observed-at": at })),

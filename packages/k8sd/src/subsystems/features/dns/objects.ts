@@ -5,6 +5,7 @@ import type {
   IKeyToPath,
   IPodAffinityTerm,
   IPreferredSchedulingTerm,
+  IServicePort,
   IServiceSpec,
 } from "kubernetes-models/v1";
 import { featureImages } from "../../../core/components/feature-images.ts";
@@ -16,8 +17,8 @@ import { probes, systemTolerations } from "../common/system-pods.ts";
 export const coredns = { kind: "Deployment", namespace: "kube-system", name: "coredns" } as const;
 
 const { namespace, name } = coredns;
-const selector = { "app.kubernetes.io/instance": "ck-dns", "app.kubernetes.io/name": name, "k8s-app": name };
-const metadata = { name, namespace, labels: selector } satisfies ObjectMeta;
+const labels = { "app.kubernetes.io/instance": "ck-dns", "app.kubernetes.io/name": name, "k8s-app": name };
+const metadata = { name, namespace, labels } satisfies ObjectMeta;
 const rbac = "rbac.authorization.k8s.io";
 
 /** Each node writes its name servers there; see `follow-name-servers.ts`. The path is the same on all nodes. */
@@ -26,7 +27,41 @@ const upstreamDirectory = dirname(createPaths({ root: "/", ...snapDirectories({}
 /** Files of people, as other distributions read them. k8sd reverts changes of its own ConfigMap. */
 const customDirectory = "/etc/coredns-custom";
 
-export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonly Manifest[] {
+/** Charts and policies know the cluster's DNS by this name. */
+export const kubeDns = { apiVersion: "v1", kind: "Service", namespace, name: "kube-dns" } as const;
+
+export interface DnsFacts {
+  /** Users have created a Service `kube-dns` of their own. */
+  readonly hasOtherKubeDns?: boolean;
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+export function podLabels({ dns }: FeatureFacts["config"]): Labels {
+  return dns["kube-dns-label"] ? { ...labels, "k8s-app": kubeDns.name } : labels;
+}
+
+const ports: IServicePort[] = [
+  { name: "udp-53", port: 53, protocol: "UDP", targetPort: 53 },
+  { name: "tcp-53", port: 53, protocol: "TCP", targetPort: 53 },
+  { name: "metrics", port: 9153, protocol: "TCP", targetPort: 9153 },
+];
+
+export function dnsObjects({
+  config,
+  nodes,
+  readyNodes,
+  hasOtherKubeDns,
+}: FeatureFacts & DnsFacts): readonly Manifest[] {
+  const selector = podLabels(config);
+  // A dead node then costs nothing on the nodes with a replica of their own.
+  const spec: IServiceSpec = { trafficDistribution: "PreferSameNode", selector, ports };
+  const alias: Manifest = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: kubeDns.name, namespace, labels: { "k8s-app": kubeDns.name } },
+    spec,
+  };
   // One on each of two nodes. A third would not make a query faster.
   const replicas = nodes > 1 ? 2 : 1;
   const configuration = corefile(clusterDomain(config));
@@ -37,7 +72,7 @@ export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonl
     {
       apiVersion: `${rbac}/v1`,
       kind: "ClusterRole",
-      metadata: { name, labels: selector },
+      metadata: { name, labels },
       rules: [
         { apiGroups: [""], resources: ["services", "pods", "namespaces"], verbs: ["list", "watch"] },
         { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: ["list", "watch"] },
@@ -46,7 +81,7 @@ export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonl
     {
       apiVersion: `${rbac}/v1`,
       kind: "ClusterRoleBinding",
-      metadata: { name, labels: selector },
+      metadata: { name, labels },
       roleRef: { apiGroup: rbac, kind: "ClusterRole", name },
       subjects: [{ kind: "ServiceAccount", name, namespace }],
     },
@@ -56,34 +91,20 @@ export function dnsObjects({ config, nodes, readyNodes }: FeatureFacts): readonl
       metadata,
       data: { Corefile: configuration, none: "# Your own settings belong into the ConfigMap coredns-custom.\n" },
     },
-    {
-      apiVersion: "v1",
-      kind: "Service",
-      metadata,
-      spec: {
-        ...address,
-        // A dead node then costs nothing on the nodes with a replica of their own.
-        trafficDistribution: "PreferSameNode",
-        selector,
-        ports: [
-          { name: "udp-53", port: 53, protocol: "UDP", targetPort: 53 },
-          { name: "tcp-53", port: 53, protocol: "TCP", targetPort: 53 },
-          { name: "metrics", port: 9153, protocol: "TCP", targetPort: 9153 },
-        ],
-      },
-    },
-    deployment(replicas, configuration),
+    { apiVersion: "v1", kind: "Service", metadata, spec: { ...address, ...spec } },
+    deployment(replicas, configuration, selector),
+    ...(hasOtherKubeDns ? [] : [alias]),
     // It would keep the last node from being drained.
-    ...(readyNodes < 2 ? [] : [budget]),
+    ...(readyNodes < 2 ? [] : [budget(selector)]),
   ];
 }
 
-const budget: Manifest = {
+const budget = (selector: Labels): Manifest => ({
   apiVersion: "policy/v1",
   kind: "PodDisruptionBudget",
   metadata,
   spec: { maxUnavailable: 1, selector: { matchLabels: selector }, unhealthyPodEvictionPolicy: "AlwaysAllow" },
-};
+});
 
 /** The key is empty when kubelet gets no domain. */
 export function clusterDomain({ kubelet }: FeatureFacts["config"]): string {
@@ -121,7 +142,7 @@ import ${customDirectory}/*.server
 `;
 }
 
-function deployment(replicas: number, configuration: string): Manifest {
+function deployment(replicas: number, configuration: string, selector: Labels): Manifest {
   // New Pods read a changed ConfigMap at once, others only within a minute or two.
   const annotations = { "k8sd.io/corefile": createHash("sha256").update(configuration).digest("hex").slice(0, 16) };
   return {
@@ -142,7 +163,7 @@ function deployment(replicas: number, configuration: string): Manifest {
           tolerations: systemTolerations,
           affinity: {
             nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [first] },
-            podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] },
+            podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart(selector)] },
           },
           containers: [container],
           volumes: [
@@ -168,11 +189,11 @@ const noSettings: Frozen<IConfigMapProjection> = {
 };
 
 /** Never two on one node: a second replica waits for a second node. The next version's Pods may start beside the old ones. */
-const apart: Frozen<IPodAffinityTerm> = {
+const apart = (selector: Labels): Frozen<IPodAffinityTerm> => ({
   topologyKey: "kubernetes.io/hostname",
   labelSelector: { matchLabels: selector },
   matchLabelKeys: ["pod-template-hash"],
-};
+});
 
 /**
  * During an upgrade, workers may have a k8sd that does not write the directory yet, and CoreDNS waits for it there. Control planes

@@ -2,9 +2,12 @@ import { Resolver } from "node:dns/promises";
 import { errorCode } from "@k8sd/lib/app-error.ts";
 import { parseIp } from "@k8sd/lib/ip.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import { networkPolicies } from "../../../core/kube/resources.ts";
 import type { FeatureFacts, Observation } from "../common/feature.ts";
+import { listAll } from "../common/list-all.ts";
 import { rolloutProblem } from "../common/rollout.ts";
 import { clusterDomain, coredns } from "./objects.ts";
+import { policyNotes } from "./policy-notes.ts";
 
 const answerMs = 2_000;
 
@@ -16,7 +19,10 @@ export async function observeDns(
 ): Promise<Observation> {
   const address = config.kubelet["cluster-dns"] ?? "";
   const problem = await queryProblem(address, `kubernetes.default.svc.${clusterDomain(config)}`);
-  if (problem === undefined) return { working: true, message: `enabled at ${address}` };
+  if (problem === undefined) {
+    const notes = policyNotes(config, await listAll(networkPolicies, kube, signal));
+    return { working: true, message: `enabled at ${address}`, notes };
+  }
   return { working: false, reason: (await rolloutProblem(kube, coredns, signal)) ?? problem };
 }
 

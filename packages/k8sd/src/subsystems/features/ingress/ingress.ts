@@ -1,46 +1,95 @@
-import { isKind } from "@k8sd/lib/app-error.ts";
 import { imageVersion } from "../../../core/components/feature-images.ts";
+import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
+import { resourceOf } from "../../../core/kube/kinds.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import { type Manifest, secrets } from "../../../core/kube/resources.ts";
-import type { Feature, FeatureFacts, Observation } from "../common/feature.ts";
+import { ingresses, secrets, services } from "../../../core/kube/resources.ts";
+import { type Feature, type Observation, watch } from "../common/feature.ts";
+import { keyOf, type Lister, listAll } from "../common/list-all.ts";
+import { type Patch, patchObjects } from "../common/patch-objects.ts";
 import { rolloutProblem } from "../common/rollout.ts";
-import { ingressClass, traefikRef } from "../traefik/objects.ts";
+import { addressWatch, readReach } from "../traefik/address.ts";
+import { usesTraefikCrds } from "../traefik/args.ts";
+import { traefikRef, withheldLabel } from "../traefik/names.ts";
+import { http2Services, schemePatches } from "./backends.ts";
+import { classChange, classWatches, readClasses } from "./classes.ts";
+import { guardObjects, isWithheld } from "./guard.ts";
+import { hostsOf, redirectObjects } from "./https-redirect.ts";
+import { type IngressFacts, ingressNotes } from "./notes.ts";
 
 /** Serves Ingresses: HTTP and HTTPS from outside, by host name and path. */
-export const ingress: Feature = {
+export const ingress: Feature<IngressFacts> = {
   name: "ingress",
   version: imageVersion("traefik"),
   enabled: (config) => config.ingress.enabled === true,
-  objects: () => [classForIngresses],
+  read: readIngressFacts,
+  watches: ({ classified }) => [addressWatch, ...classWatches, ...(classified.length === 0 ? [] : [backendWatch])],
+  typeDefinitions: (config) => (usesTraefikCrds(config) ? ["traefik.json"] : []),
+  // A new class is served only after its guards exist.
+  objects: (facts) => [
+    ...guardObjects(facts, facts.config),
+    ...facts.ownClasses,
+    ...redirectObjects(facts, facts.config),
+  ],
+  adjust: (facts, kube, signal) =>
+    patchObjects([...ingressPatches(facts), ...schemePatches(facts.http2, facts.services)], kube, signal),
   observe: observeIngress,
 };
 
-/** Not the default one, which would take new Ingresses from another controller. */
-const classForIngresses: Manifest = {
-  apiVersion: "networking.k8s.io/v1",
-  kind: "IngressClass",
-  metadata: { name: ingressClass },
-  spec: { controller: "traefik.io/ingress-controller" },
-};
+const middlewareType = resourceOf({ apiVersion: "traefik.io/v1alpha1", kind: "Middleware" });
+const backendWatch = watch({ resource: services, relevant: ({ spec }) => [spec?.type, spec?.ports] });
+
+export async function readIngressFacts(
+  config: ResolvedClusterConfig,
+  kube: Lister,
+  signal: AbortSignal,
+): Promise<IngressFacts> {
+  const classes = await readClasses(config, kube, signal);
+  const { compatibility, "default-tls-secret": defaultSecret } = config.ingress;
+  const hasAny = classes.classified.length > 0;
+  const names = { onlyMetadata: true };
+  const backends = new Map((hasAny ? await listAll(services, kube, signal) : []).map((each) => [keyOf(each), each]));
+  const middlewares = hasAny && compatibility ? await listAll(middlewareType, kube, signal, names) : [];
+  return {
+    ...classes,
+    config,
+    services: backends,
+    http2: compatibility ? http2Services(classes.classified, backends) : new Set(),
+    secrets: new Set((hasAny || defaultSecret ? await listAll(secrets, kube, signal, names) : []).map(keyOf)),
+    middlewares: new Set(middlewares.map((each) => `${keyOf(each).replaceAll(/[^a-z\d]+/g, "-")}@kubernetescrd`)),
+  };
+}
+
+export function ingressPatches({ classified, config }: IngressFacts): readonly Patch[] {
+  return classified.flatMap((each) => {
+    const spec = classChange(each, config.ingress.compatibility);
+    const needsLabel = each.provider === "traefik" && isWithheld(each, config);
+    const hasLabel = each.ingress.metadata?.labels?.[withheldLabel] !== undefined;
+    if (spec === undefined && needsLabel === hasLabel) return [];
+    const metadata = { labels: { [withheldLabel]: needsLabel ? "true" : null } };
+    return [{ resource: ingresses, object: each.ingress, change: { metadata, spec: spec ?? {} } }];
+  });
+}
 
 export async function observeIngress(
-  { config }: Pick<FeatureFacts, "config">,
+  facts: IngressFacts,
   kube: Pick<KubeClient, "get" | "list">,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const problem = await rolloutProblem(kube, traefikRef, signal);
-  if (problem !== undefined) return { working: false, reason: problem };
+  const { config, classified } = facts;
+  const notes = ingressNotes(facts);
+  const problem = (await rolloutProblem(kube, traefikRef, signal)) ?? defaultSecretProblem(facts);
+  if (problem !== undefined) return { working: false, reason: problem, notes };
+  const reach = await readReach(config, kube, signal);
+  if (reach.place === undefined) return { working: false, reason: reach.problem, notes };
+  const served = classified.filter((each) => each.provider !== undefined && !isWithheld(each, config));
+  const hosts = new Set(served.flatMap((each) => (hostsOf(each.ingress).length === 0 ? "*" : hostsOf(each.ingress))))
+    .size;
+  return { working: true, message: `enabled at ${reach.place}, ${hosts} ${hosts === 1 ? "host" : "hosts"}`, notes };
+}
+
+function defaultSecretProblem({ config, secrets: existing }: IngressFacts): string | undefined {
   const name = config.ingress["default-tls-secret"];
-  if (!name) return { working: true, message: "enabled" };
-  const { namespace } = traefikRef;
-  const exists = await kube.get(secrets, { namespace, name }, { signal }).then(
-    () => true,
-    (error: unknown) => {
-      if (isKind(error, "not-found")) return false;
-      throw error;
-    },
-  );
-  if (exists) return { working: true, message: "enabled" };
-  const reason = `there is no Secret ${namespace}/${name}, so hosts without a certificate of their own have no HTTPS. Create it, or correct ingress.default-tls-secret.`;
-  return { working: false, reason };
+  const key = `${traefikRef.namespace}/${name}`;
+  if (!name || existing.has(key)) return undefined;
+  return `there is no Secret ${key}, so hosts without a certificate of their own have no HTTPS. Create it, or correct ingress.default-tls-secret.`;
 }

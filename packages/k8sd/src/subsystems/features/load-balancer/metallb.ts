@@ -111,18 +111,14 @@ const speaker = workload(speakerRef, {
   ],
 });
 
+export const metallbNamespace: Manifest = {
+  apiVersion: "v1",
+  kind: "Namespace",
+  metadata: { name: namespace, labels: { "pod-security.kubernetes.io/enforce": "privileged" } },
+};
+
 /** MetalLB with its own BGP, like the project's `metallb-native.yaml`. */
-export const metallb: readonly Manifest[] = [
-  {
-    apiVersion: "v1",
-    kind: "Namespace",
-    metadata: { name: namespace, labels: { "pod-security.kubernetes.io/enforce": "privileged" } },
-  },
-  ...accounts,
-  excludedInterfaces,
-  controller,
-  speaker,
-];
+export const metallb: readonly Manifest[] = [metallbNamespace, ...accounts, excludedInterfaces, controller, speaker];
 
 function workload(ref: typeof controllerRef | typeof speakerRef, pod: PodSpec): Manifest {
   const selected = { ...labels, component: ref.name };

@@ -27,8 +27,8 @@ const settingsStates: Resource<SettingsState> = {
   namespaced: true,
 };
 
-/** MetalLB never uses nodes with this label. */
-const excluded = "node.kubernetes.io/exclude-from-external-load-balancers";
+/** Load balancers never use nodes with this label. */
+export const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 /** Checks that Services can get an address and that a node can announce it. */
 export async function observeLoadBalancer(
@@ -96,9 +96,9 @@ async function hasOthers(types: readonly string[], kube: Reader, signal: AbortSi
 
 async function nodeProblem(kube: Reader, signal: AbortSignal): Promise<string | undefined> {
   const { items } = await kube.list(nodes, { signal });
-  return items.some(({ metadata }) => metadata?.labels?.[excluded] === undefined)
+  return items.some(({ metadata }) => metadata?.labels?.[excludedLabel] === undefined)
     ? undefined
-    : `all nodes have the label ${excluded}. Remove it from the nodes that may announce addresses.`;
+    : `all nodes have the label ${excludedLabel}. Remove it from the nodes that may announce addresses.`;
 }
 
 /** Kubernetes does not know the interfaces of its nodes, but MetalLB reports when it finds none of the chosen ones. */

@@ -1,37 +1,31 @@
+import type { IRollingUpdateDaemonSet } from "kubernetes-models/apps/v1";
+import type { IServicePort } from "kubernetes-models/v1";
 import { featureImages } from "../../../core/components/feature-images.ts";
-import type { Manifest, ObjectMeta } from "../../../core/kube/resources.ts";
-import type { FeatureFacts } from "../common/feature.ts";
+import type { Manifest } from "../../../core/kube/resources.ts";
 import { probes, unprivileged } from "../common/system-pods.ts";
-import { certificateDirectory, defaultCertificate } from "./default-certificate.ts";
+import { entryPointOf, pingPort, type TraefikSettings, traefikArgs } from "./args.ts";
+import { defaultCertificate } from "./default-certificate.ts";
+import { traefikRef, trafficService } from "./names.ts";
 import { traefikAccount } from "./rights.ts";
 
-const namespace = "kube-system";
-const name = "ck-traefik";
+const { namespace, name } = traefikRef;
 const labels = { "app.kubernetes.io/name": name };
 
-export const traefikRef = { kind: "DaemonSet", namespace, name } as const;
-
-/** Clients of Canonical Kubernetes read the address and the node ports of its ingress from this Service. */
-export const trafficService = { namespace, name: "cilium-ingress" } as const satisfies ObjectMeta;
-
-/** Manifests for Canonical Kubernetes name these classes. */
-export const ingressClass = "cilium";
-export const gatewayClass = "ck-gateway";
-
-type TrafficFacts = Pick<FeatureFacts, "config" | "hasGateways">;
-
-/**
- * Bootstrap enables gateway. Without a Gateway, Traefik would give every node access to all Secrets, and take an address of the load
- * balancer, for nothing.
- */
-export function needsTraefik({ config, hasGateways = false }: TrafficFacts): boolean {
-  return config.ingress.enabled || hasGateways;
+export interface TraefikFacts extends TraefikSettings {
+  readonly isNeeded: boolean;
+  /** Users have added host ports to the DaemonSet, so a node cannot run two of its Pods. */
+  readonly hasHostPorts: boolean;
 }
 
-/** Runs on every node, because only a node with one of its Pods can pass on a connection with the visitor's address. */
-export function traefikObjects(facts: TrafficFacts): readonly Manifest[] {
-  if (!needsTraefik(facts)) return [];
-  const { config } = facts;
+/** The next Pod of a node responds before the previous one ends. */
+const overlapping: IRollingUpdateDaemonSet = { maxSurge: 1, maxUnavailable: 0 };
+const oneAfterAnother: IRollingUpdateDaemonSet = { maxSurge: 0, maxUnavailable: 1 };
+
+/** Runs on every chosen node, because only a node with one of its Pods can forward a connection with the client's address. */
+export function traefikObjects(facts: TraefikFacts): readonly Manifest[] {
+  if (!facts.isNeeded) return [];
+  const { config, gatewayPorts, hasHostPorts } = facts;
+  const chosenNodes = Object.fromEntries(config.ingress["node-selector"].map((label) => label.split("=")));
   const certificate = defaultCertificate(config.ingress["default-tls-secret"], { namespace, name, labels });
   return [
     ...traefikAccount({ namespace, name, labels }),
@@ -42,12 +36,15 @@ export function traefikObjects(facts: TrafficFacts): readonly Manifest[] {
       metadata: { ...trafficService, labels },
       spec: {
         type: "LoadBalancer",
-        externalTrafficPolicy: "Local",
+        externalTrafficPolicy: config.ingress["external-traffic-policy"] === "Cluster" ? "Cluster" : "Local",
         ipFamilyPolicy: "PreferDualStack",
         selector: labels,
         ports: [
           { name: "http", port: 80, protocol: "TCP", targetPort: "http" },
           { name: "https", port: 443, protocol: "TCP", targetPort: "https" },
+          ...gatewayPorts.map(
+            (port): IServicePort => ({ name: entryPointOf(port), port, protocol: "TCP", targetPort: port }),
+          ),
         ],
       },
     },
@@ -57,25 +54,24 @@ export function traefikObjects(facts: TrafficFacts): readonly Manifest[] {
       metadata: { namespace, name, labels },
       spec: {
         selector: { matchLabels: labels },
-        // The next Pod of a node answers before the previous one ends.
-        updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+        updateStrategy: { type: "RollingUpdate", rollingUpdate: hasHostPorts ? oneAfterAnother : overlapping },
         template: {
           metadata: { labels },
           spec: {
             serviceAccountName: name,
             priorityClassName: "system-cluster-critical",
-            nodeSelector: { "kubernetes.io/os": "linux" },
+            nodeSelector: { "kubernetes.io/os": "linux", ...chosenNodes },
             tolerations: [{ operator: "Exists", effect: "NoSchedule" }],
             containers: [
               {
                 name: "traefik",
                 image: featureImages.traefik,
                 imagePullPolicy: "IfNotPresent",
-                args: traefikArgs({ config }),
+                args: traefikArgs(facts),
                 ports: [
                   { name: "http", containerPort: 80, protocol: "TCP" },
                   { name: "https", containerPort: 443, protocol: "TCP" },
-                  { name: "ping", containerPort: 8080, protocol: "TCP" },
+                  { name: "ping", containerPort: pingPort, protocol: "TCP" },
                 ],
                 ...probes({ path: "/ping", port: "ping" }, { path: "/ping", port: "ping" }),
                 // It uses 79 MB in a small cluster.
@@ -89,51 +85,5 @@ export function traefikObjects(facts: TrafficFacts): readonly Manifest[] {
         },
       },
     },
-  ];
-}
-
-/** Seconds in which a Pod that ends still takes connections, until all nodes send them elsewhere. */
-const graceSeconds = 5;
-
-export function traefikArgs({ config }: Pick<FeatureFacts, "config">): readonly string[] {
-  const { ingress, gateway } = config;
-  const published = `${trafficService.namespace}/${trafficService.name}`;
-  const entryPoints = ["web", "websecure"].flatMap((entry) => [
-    `--entryPoints.${entry}.transport.lifeCycle.requestAcceptGraceTimeout=${graceSeconds}s`,
-    // Includes the body of a request. Traefik's own limit ends each upload after a minute.
-    `--entryPoints.${entry}.transport.respondingTimeouts.readTimeout=30m`,
-    ...(ingress["enable-proxy-protocol"] === true ? [`--entryPoints.${entry}.proxyProtocol.insecure=true`] : []),
-  ]);
-  return [
-    "--global.checknewversion=false",
-    "--global.sendanonymoususage=false",
-    // A Gateway's listener has the port of the entry point.
-    "--entryPoints.web.address=:80",
-    "--entryPoints.websecure.address=:443",
-    "--entryPoints.websecure.http.tls=true",
-    ...entryPoints,
-    "--entryPoints.traefik.address=:8080",
-    "--ping=true",
-    ...(ingress["default-tls-secret"] ? [`--providers.file.directory=${certificateDirectory}`] : []),
-    ...(ingress.enabled === true
-      ? [
-          "--providers.kubernetesingress=true",
-          // While a Service has no ready Pod, its host answers 503. Without this, it answers 404, which search engines and caches remember.
-          "--providers.kubernetesingress.allowemptyservices=true",
-          // As Kubernetes defines it: the prefix /v1 does not match /v11.
-          "--providers.kubernetesingress.strictprefixmatching=true",
-          `--providers.kubernetesingress.ingressclass=${ingressClass}`,
-          `--providers.kubernetesingress.ingressendpoint.publishedservice=${published}`,
-        ]
-      : []),
-    ...(gateway.enabled === true
-      ? [
-          "--providers.kubernetesgateway=true",
-          // Another Traefik may serve other classes.
-          "--providers.kubernetesgateway.labelselector=k8sd.io/feature=gateway",
-          `--providers.kubernetesgateway.statusaddress.service.namespace=${trafficService.namespace}`,
-          `--providers.kubernetesgateway.statusaddress.service.name=${trafficService.name}`,
-        ]
-      : []),
   ];
 }

@@ -36,6 +36,7 @@ export function traefikAccount({ namespace, name, labels }: Owner): readonly Man
         { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: read },
         { apiGroups: ["networking.k8s.io"], resources: ["ingressclasses", "ingresses"], verbs: read },
         { apiGroups: ["networking.k8s.io"], resources: ["ingresses/status"], verbs: ["update"] },
+        { apiGroups: ["traefik.io"], resources: ["*"], verbs: read },
         { apiGroups: [gatewayGroup], resources: gatewayTypes, verbs: read },
         { apiGroups: [gatewayGroup], resources: gatewayTypes.map((type) => `${type}/status`), verbs: ["update"] },
       ],

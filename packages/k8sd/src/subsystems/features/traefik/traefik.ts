@@ -1,16 +1,54 @@
+import type { IDaemonSet } from "kubernetes-models/apps/v1";
 import { imageVersion } from "../../../core/components/feature-images.ts";
+import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
+import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import type { Observed } from "../../../core/kube/resources.ts";
+import { readObject } from "../common/compare-object.ts";
 import type { Feature } from "../common/feature.ts";
 import { rolloutProblem } from "../common/rollout.ts";
-import { needsTraefik, traefikObjects, traefikRef } from "./objects.ts";
+import { gatewayWatches, needsTraefik, readGateways } from "../gateway/read-gateways.ts";
+import { classWatches, readClasses } from "../ingress/classes.ts";
+import { traefikRef } from "./names.ts";
+import { type TraefikFacts, traefikObjects } from "./objects.ts";
 
-/** Answers for Ingresses and Gateways, while one of these features is enabled. */
-export const traefik: Feature = {
+/** Serves Ingresses and Gateways, while one of these features is enabled. */
+export const traefik: Feature<TraefikFacts> = {
   name: "traefik",
   version: imageVersion("traefik"),
   enabled: ({ ingress, gateway }) => ingress.enabled === true || gateway.enabled === true,
+  read: readTraefikFacts,
+  watches: ({ config }) => [
+    ...(config.ingress.enabled ? classWatches : []),
+    ...(config.gateway.enabled ? gatewayWatches : []),
+  ],
   objects: traefikObjects,
-  observe: async (facts, kube, signal) => {
-    const reason = needsTraefik(facts) ? await rolloutProblem(kube, traefikRef, signal) : undefined;
+  observe: async ({ isNeeded }, kube, signal) => {
+    const reason = isNeeded ? await rolloutProblem(kube, traefikRef, signal) : undefined;
     return reason === undefined ? { working: true, message: "enabled" } : { working: false, reason };
   },
 };
+
+async function readTraefikFacts(
+  config: ResolvedClusterConfig,
+  kube: KubeClient,
+  signal: AbortSignal,
+): Promise<TraefikFacts> {
+  const { allIngressClasses, allIngressRoutes } = await readClasses(config, kube, signal);
+  const { gateways, allGatewayClasses, gatewayPorts, hasTcpRoutes } = await readGateways(config, kube, signal);
+  const isNeeded = needsTraefik(config, gateways);
+  const running: Observed<IDaemonSet> | undefined = isNeeded
+    ? await readObject({ apiVersion: "apps/v1", ...traefikRef }, kube, signal)
+    : undefined;
+  const ports = running?.spec?.template.spec?.containers.flatMap((container) => container.ports ?? []) ?? [];
+  const hasHostPorts = ports.some(({ hostPort }) => hostPort !== undefined);
+  return {
+    config,
+    isNeeded,
+    hasHostPorts,
+    allIngressClasses,
+    allIngressRoutes,
+    allGatewayClasses,
+    gatewayPorts,
+    hasTcpRoutes,
+  };
+}

@@ -3,13 +3,31 @@ import { applyDefaults } from "../../../../../src/core/config/defaults.ts";
 import { withDnsAddress } from "../../../../../src/core/config/dns-address.ts";
 import { clusterConfig } from "../../../../../src/core/config/types.ts";
 import { dnsObjects } from "../../../../../src/subsystems/features/dns/objects.ts";
+import { policyNotes } from "../../../../../src/subsystems/features/dns/policy-notes.ts";
+import { newCluster } from "../fixtures.ts";
 
 const objects = (nodes: number, readyNodes = nodes) => {
   const config = withDnsAddress(
     applyDefaults(clusterConfig.parse({ dns: { enabled: true }, kubelet: { "cluster-domain": "a.local" } })),
   );
-  return Object.fromEntries(dnsObjects({ config, nodes, readyNodes }).map((object) => [object.kind, object]));
+  const all = dnsObjects({ config, nodes, readyNodes, hasOtherKubeDns: true });
+  return Object.fromEntries(all.map((object) => [object.kind, object]));
 };
+
+test("the Service kube-dns leads to the Pods, and a policy that misses their label gets a note", () => {
+  const selecting = (value: string) => ({
+    spec: { podSelector: {}, egress: [{ to: [{ podSelector: { matchLabels: { "k8s-app": value } } }] }] },
+  });
+  for (const [label, other] of [["coredns", "kube-dns"], ["kube-dns", "coredns"]] as const) {
+    const config = newCluster({ dns: { "kube-dns-label": label === "kube-dns" } });
+    const services = dnsObjects({ config, nodes: 1, readyNodes: 1 }).filter(({ kind }) => kind === "Service");
+    const spec = { selector: { "k8s-app": label } };
+    expect(services).toMatchObject(["coredns", "kube-dns"].map((name) => ({ metadata: { name }, spec })));
+    expect(policyNotes(config, [selecting(label), selecting(other)])).toMatchObject([
+      { message: expect.stringContaining(`dns.kube-dns-label=${other === "kube-dns"}`) },
+    ]);
+  }
+});
 
 describe("CoreDNS", () => {
   test("has the names, the labels and the address that clients look for", () => {

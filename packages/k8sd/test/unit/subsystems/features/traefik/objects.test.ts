@@ -1,11 +1,23 @@
 import { expect, test } from "vitest";
 import { applyDefaults } from "../../../../../src/core/config/defaults.ts";
 import { fromUserFacing } from "../../../../../src/core/config/user-facing.ts";
-import { traefikArgs, traefikObjects } from "../../../../../src/subsystems/features/traefik/objects.ts";
+import { needsTraefik } from "../../../../../src/subsystems/features/gateway/read-gateways.ts";
+import { traefikArgs } from "../../../../../src/subsystems/features/traefik/args.ts";
+import { traefikObjects } from "../../../../../src/subsystems/features/traefik/objects.ts";
 
 type User = Parameters<typeof fromUserFacing>[0];
 
-const facts = (user: User) => ({ config: applyDefaults(fromUserFacing(user)) });
+/** Of a cluster that was upgraded, and has none of the newer keys. */
+const facts = (user: User) => ({
+  config: applyDefaults(fromUserFacing(user)),
+  isNeeded: true,
+  hasHostPorts: false,
+  allIngressClasses: false,
+  allIngressRoutes: false,
+  allGatewayClasses: false,
+  gatewayPorts: [],
+  hasTcpRoutes: false,
+});
 const both = { ingress: { enabled: true }, gateway: { enabled: true } };
 const providers = (user: User) => traefikArgs(facts(user)).filter((arg) => arg.startsWith("--providers."));
 const shape = (user: User) =>
@@ -33,8 +45,10 @@ test("serves Ingresses and Gateways at the address that clients of Canonical Kub
 });
 
 test("runs nowhere while there is neither ingress nor a Gateway", () => {
-  const kinds = (user: User, hasGateways: boolean) =>
-    traefikObjects({ ...facts(user), hasGateways }).map(({ kind }) => kind);
+  const kinds = (user: User, hasGateways: boolean) => {
+    const isNeeded = needsTraefik(facts(user).config, hasGateways ? [{}] : []);
+    return traefikObjects({ ...facts(user), isNeeded }).map(({ kind }) => kind);
+  };
   expect(kinds({ gateway: { enabled: true } }, false)).toEqual([]);
   expect(kinds({ gateway: { enabled: true } }, true)).toContain("DaemonSet");
   expect(kinds({ ingress: { enabled: true } }, false)).toContain("DaemonSet");
@@ -55,6 +69,30 @@ test("takes the visitor's address from a load balancer with the proxy protocol o
     "--entryPoints.web.proxyProtocol.insecure=true",
     "--entryPoints.websecure.proxyProtocol.insecure=true",
   ]);
+});
+
+test("believes only the trusted proxies once there are any", () => {
+  const args = traefikArgs(
+    facts({ ingress: { "enable-proxy-protocol": true, "trusted-proxies": ["10.0.0.5", "10.1.0.0/16"] } }),
+  );
+  expect(args).toContain("--entryPoints.web.forwardedHeaders.trustedIPs=10.0.0.5,10.1.0.0/16");
+  expect(args).toContain("--entryPoints.websecure.proxyProtocol.trustedIPs=10.0.0.5,10.1.0.0/16");
+  expect(args.join()).not.toContain("insecure");
+});
+
+test("gets extra arguments as they are written, in place of its own", () => {
+  const extra = ["--entrypoints.web.transport.respondingtimeouts.readtimeout=1h", "--log.filepath=/$(HOME)"];
+  const args = traefikArgs(facts({ ingress: { "extra-args": extra } }));
+  expect(args.filter((arg) => /\.web\..*readtimeout|filepath/i.test(arg))).toEqual([
+    extra[0],
+    "--log.filepath=/$$(HOME)",
+  ]);
+});
+
+test("replaces its Pods one after another when users have given them host ports", () => {
+  expect(traefikObjects({ ...facts(both), hasHostPorts: true }).at(-1)).toMatchObject({
+    spec: { updateStrategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } },
+  });
 });
 
 test("starts without the Secret of the default certificate, and reads it from the directory that it watches", () => {

@@ -1,0 +1,56 @@
+import type { Patch } from "../common/patch-objects.ts";
+import { type GatewayClass, gatewayClasses } from "./read-gateways.ts";
+
+/** What Traefik reports of itself. A scenario compares the two. */
+export const supportedFeatures: readonly string[] = [
+  "BackendTLSPolicy",
+  "GRPCRoute",
+  "GRPCRouteNamedRouteRule",
+  "Gateway",
+  "GatewayPort8080",
+  "HTTPRoute",
+  "HTTPRoute303RedirectStatusCode",
+  "HTTPRoute307RedirectStatusCode",
+  "HTTPRoute308RedirectStatusCode",
+  "HTTPRouteBackendProtocolH2C",
+  "HTTPRouteBackendProtocolWebSocket",
+  "HTTPRouteBackendRequestHeaderModification",
+  "HTTPRouteDestinationPortMatching",
+  "HTTPRouteHostRewrite",
+  "HTTPRouteMethodMatching",
+  "HTTPRouteNamedRouteRule",
+  "HTTPRouteParentRefPort",
+  "HTTPRoutePathRedirect",
+  "HTTPRoutePathRewrite",
+  "HTTPRoutePortRedirect",
+  "HTTPRouteQueryParamMatching",
+  "HTTPRouteResponseHeaderModification",
+  "HTTPRouteSchemeRedirect",
+  "ReferenceGrant",
+  "TLSRoute",
+  "TLSRouteModeMixed",
+  "TLSRouteModeTerminate",
+];
+
+export function isAccepted({ metadata, status }: GatewayClass): boolean {
+  const accepted = status?.conditions?.find(({ type }) => type === "Accepted");
+  return accepted?.status === "True" && accepted.observedGeneration === metadata?.generation;
+}
+
+/** Accepts classes in place of Traefik, which starts with the first Gateway. Clients wait for the class before they create one. */
+export function acceptClasses(classes: readonly GatewayClass[], now: number): readonly Patch[] {
+  return classes
+    .filter((each) => !isAccepted(each))
+    .map((object) => {
+      const accepted = {
+        type: "Accepted",
+        status: "True",
+        reason: "Accepted",
+        message: "Traefik starts with the first Gateway",
+        observedGeneration: object.metadata?.generation,
+        lastTransitionTime: new Date(now).toISOString().replace(/\.\d+Z$/, "Z"),
+      };
+      const status = { conditions: [accepted], supportedFeatures: supportedFeatures.map((name) => ({ name })) };
+      return { resource: gatewayClasses, object, change: { status } };
+    });
+}

@@ -1,0 +1,30 @@
+import type { IngressRoute } from "../../../core/kube/custom-resources.ts";
+import type { Manifest } from "../../../core/kube/resources.ts";
+import { ingressClass, traefikRef } from "../traefik/names.ts";
+import type { Classes } from "./classes.ts";
+
+type Route = IngressRoute["spec"]["routes"][number];
+
+/** Traefik's rules and Kubernetes' expressions read the strings of JSON. */
+export const quoted = (text: string): string => JSON.stringify(text);
+
+/** The rest of a route whose middleware responds itself. */
+export function nowhere(middleware: string): Pick<Route, "middlewares" | "services"> {
+  return { middlewares: [{ name: middleware }], services: [{ kind: "TraefikService", name: "noop@internal" }] };
+}
+
+/** Traefik serves the IngressRoutes with k8sd's class or those without a class, never both. */
+export function ingressRoute(
+  name: string,
+  entryPoints: string[],
+  routes: Route[],
+  { allIngressRoutes }: Pick<Classes, "allIngressRoutes">,
+): Manifest {
+  const spec: IngressRoute["spec"] = { entryPoints, routes };
+  return {
+    apiVersion: "traefik.io/v1alpha1",
+    kind: "IngressRoute",
+    metadata: { namespace: traefikRef.namespace, name },
+    spec: allIngressRoutes ? spec : { ...spec, ingressClassName: ingressClass },
+  };
+}
