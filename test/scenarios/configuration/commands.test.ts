@@ -18,12 +18,24 @@ dns:
   service-ip: 10.152.183.10
   upstream-nameservers:
   - /etc/resolv.conf
+  kube-dns-label: false
 ingress:
   enabled: false
   default-tls-secret: ""
   enable-proxy-protocol: false
+  default-class: true
+  compatibility: true
+  https-redirect: true
+  acme-email: ""
+  acme-server: https://acme-v02.api.letsencrypt.org/directory
+  acme-server-ca: ""
+  trusted-proxies: []
+  external-traffic-policy: Local
+  node-selector: []
+  extra-args: []
 load-balancer:
   enabled: false
+  node-addresses: true
   cidrs: []
   l2-mode: true
   l2-interfaces: []
@@ -39,6 +51,7 @@ local-storage:
   default: true
 gateway:
   enabled: true
+  all-listeners: true
 
 `;
 

@@ -81,10 +81,14 @@ describe.skipIf(reason !== undefined)("the gateway alone, on the node's address"
 
   test("keeps serving when a listener asks for a reserved port or one in use", async () => {
     await host.run("systemd-run", "busybox", "httpd", "-f", "-p", "9000");
+    const ports = () => fieldOf(host, "--namespace=kube-system", "service/cilium-ingress", ".spec.ports[*].nodePort");
+    const before = await ports();
     await create(host, gateway("taken", [listener("TCP", 6443), listener("HTTP", 9000)]));
     await hasNote(host, "port 6443 is not served: it is reserved for the Kubernetes API");
     await hasNote(host, `port 9000 is not served: a program or Pod on ${host.name} uses it`);
     await kubectl(host, "wait", "gateway/taken", "--for=condition=Programmed=false", "--timeout=100s");
+    expect(await ports()).toBe(before);
+    expect(await kubectl(host, "get", "events", "-n", "kube-system")).not.toContain("PortInUse");
     await responds("http://http.test:8080", "200 http.test:8080");
   });
 

@@ -114,6 +114,9 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
       await isServed(name, "--user", "user:secret");
     }
     await responds("allowed", "403 ");
+    const { spec } = site("public", {}, { ingressClassName: "public" }, "/cgi-bin");
+    await create(host, site("no-secret", { ...password, [nginx("auth-secret")]: "missing" }, spec));
+    await responds("public", "403 ");
     await responds("sticky", "Set-Cookie", "--include");
   });
 

@@ -5,6 +5,7 @@ export type CustomResource =
   | BgpAdvertisement
   | BgpPeer
   | IngressRoute
+  | IngressRouteTcp
   | Middleware
   | ClusterIssuer
   | Certificate
@@ -56,9 +57,18 @@ export interface IngressRoute {
   };
 }
 
+interface IngressRouteTcp {
+  apiVersion: "traefik.io/v1alpha1";
+  kind: "IngressRouteTCP";
+  spec: Omit<IngressRoute["spec"], "routes"> & {
+    routes: { match: string; priority: number; middlewares: { name: string }[]; services: { name: string; port: number }[] }[];
+    tls: { passthrough: boolean };
+  };
+}
+
 interface Middleware {
   apiVersion: "traefik.io/v1alpha1";
-  kind: "Middleware";
+  kind: "Middleware" | "MiddlewareTCP";
   spec: { ipAllowList: { sourceRange: string[] } };
 }
 

@@ -1,5 +1,6 @@
 import type { Core } from "../../core/core.ts";
 import { listeningPorts } from "../../core/host/listening-ports.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
 import { createUpgradeRecords } from "../../core/ledger/upgrade-records.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { operation } from "../../core/operations/operation.ts";
@@ -42,6 +43,7 @@ export function createFeatures(core: Core): Subsystem {
             config: core.config,
             kube: member.kubeAs("kubelet"),
             listening: listeningPorts,
+ usesIpvs: async () => (await readArgs(core.paths, "kube-proxy")).get("--proxy-mode") === "ipvs",
           }),
         ),
     ],

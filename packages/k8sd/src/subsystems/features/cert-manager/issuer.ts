@@ -9,8 +9,8 @@ export const issuerName = "ck-acme";
 
 /** Proves that a host is the cluster's with a file on port 80. */
 export function issuerObject({ ingress: settings }: ResolvedClusterConfig): Manifest {
-  // Wins against the host's own paths, which may ask for a password.
-  const annotations = { [`${traefikPrefix}router.priority`]: "2000000" };
+  // Wins against the host's own paths, which may ask for a password. On HTTPS, it would conflict with their TLS options.
+  const annotations = { [`${traefikPrefix}router.priority`]: "2000000", [`${traefikPrefix}router.entrypoints`]: "web" };
   const acme: ClusterIssuer["spec"]["acme"] = {
     email: settings["acme-email"],
     server: settings["acme-server"] || configKeys["ingress.acme-server"].default,

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { Condition, Ingress, KubeObject, Manifest } from "../../../core/kube/resources.ts";
 import { keyOf } from "../common/list-all.ts";
 import { isOurs } from "../common/ownership.ts";
@@ -40,9 +41,12 @@ export function planCertificates(
       .filter(hasOwnIssuer)
       .flatMap((each) => each.spec?.tls?.map((tls) => secretKey(each, tls.secretName)) ?? []),
   ]);
+  const takenNames = new Set(certificates.filter((each) => !isOurs(each)).map(keyOf));
+  const isProvided = (ingress: Ingress, name: string): boolean =>
+    provided.has(secretKey(ingress, name)) || takenNames.has(secretKey(ingress, certificateName(name)));
   const entries = served.flatMap((ingress) =>
     (ingress.spec?.tls ?? []).flatMap(({ secretName, hosts = hostsOf(ingress) }) =>
-      !secretName || provided.has(secretKey(ingress, secretName)) ? [] : [{ ingress, secretName, hosts }],
+      !secretName || isProvided(ingress, secretName) ? [] : [{ ingress, secretName, hosts }],
     ),
   );
   const bySecret = Map.groupBy(entries, ({ ingress, secretName }) => secretKey(ingress, secretName));
@@ -59,7 +63,10 @@ export function planCertificates(
 }
 
 /** cert-manager's own Certificates for Ingresses have the name of their Secret. */
-export const certificateName = (secretName: string): string => `ck-${secretName}`;
+export function certificateName(secretName: string): string {
+  const digest = createHash("sha256").update(secretName).digest("hex").slice(0, 8);
+  return `${secretName.slice(0, 40).replace(/\W+$/, "")}-${digest}`;
+}
 
 export function certificateObjects(wanted: readonly WantedCertificate[]): readonly Manifest[] {
   return wanted

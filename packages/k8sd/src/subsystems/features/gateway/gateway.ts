@@ -11,7 +11,7 @@ import { findCollisions, readRoutes } from "./collisions.ts";
 import { gatewayNotes } from "./notes.ts";
 import { refuseOlderTypes } from "./older-types.ts";
 import { type Gateways, gatewayApi, gatewayWatches, needsTraefik, readGateways } from "./read-gateways.ts";
-import { refuseAddresses } from "./refuse-addresses.ts";
+import { refuseGateways } from "./refuse-gateways.ts";
 
 interface GatewayFacts extends Gateways {
   /** Undefined while Traefik does not run. */
@@ -37,7 +37,7 @@ export const gateway: Feature<GatewayFacts> = {
     const names = new Set([gatewayClass, ...classes.map(({ metadata }) => metadata?.name ?? "")]);
     return [
       classForGateways,
-      ...(config.gateway["all-listeners"] ? refuseAddresses([...names], reach?.addresses ?? []) : []),
+      ...(config.gateway["all-listeners"] ? refuseGateways([...names], reach?.addresses ?? [], config.ingress.enabled) : []),
     ];
   },
   adjust: ({ classes, reach }, kube, signal) =>

@@ -30,8 +30,10 @@ export interface Gateways {
   readonly gateways: readonly Gateway[];
   readonly allGatewayClasses: boolean;
   /** Of listeners, besides 80 and 443. */
+  readonly askedPorts: readonly number[];
+  /** Those of them that are open. */
   readonly gatewayPorts: readonly number[];
-  /** Says for the ports of the other listeners why they stay closed. */
+  /** Says why others stay closed. The rest waits for the nodes' check. */
   readonly closedPorts: ReadonlyMap<number, string>;
   readonly hasTcpRoutes: boolean;
 }
@@ -61,25 +63,29 @@ export async function readGateways(
   );
   const listeners = gateways.flatMap(({ spec }) => spec?.listeners ?? []).filter(({ protocol }) => protocol !== "UDP");
   const asked = [...new Set(listeners.map(({ port }) => port))].filter((port) => port !== 80 && port !== 443);
-  const whyClosed = asked.length === 0 ? () => undefined : await readObstacles(config, kube, signal);
-  const reasons = asked.sort((a, b) => a - b).map((port) => [port, whyClosed(port)] as const);
+  const decide = asked.length === 0 ? () => true : await readPortRules(config, kube, signal);
+  const decisions = asked.sort((a, b) => a - b).map((port) => [port, decide(port)] as const);
   const hasTcp = allListeners && listeners.some(({ protocol }) => protocol === "TCP");
   return {
     classes,
     gateways,
     allGatewayClasses,
-    gatewayPorts: reasons.flatMap(([port, reason]) => (reason === undefined ? port : [])),
-    closedPorts: new Map(reasons.flatMap(([port, reason]) => (reason === undefined ? [] : [[port, reason] as const]))),
+    askedPorts: allListeners ? asked : [],
+    gatewayPorts: decisions.flatMap(([port, decision]) => (decision === true ? port : [])),
+    closedPorts: new Map(decisions.flatMap(([port, why]) => (typeof why === "string" ? [[port, why] as const] : []))),
     hasTcpRoutes: hasTcp && (await servesTcpRoutes(kube, signal)),
   };
 }
 
-/** All listeners share one Service with the ingress. It would lose the nodes' addresses for one port that it cannot have. */
-async function readObstacles(
+/**
+ * All listeners share one Service with the ingress. It would lose the nodes' addresses for one port that it cannot have.
+ * @returns a function that says whether a port is open yet, or why it never will be
+ */
+async function readPortRules(
   config: ResolvedClusterConfig,
   kube: Lister,
   signal: AbortSignal,
-): Promise<(port: number) => string | undefined> {
+): Promise<(port: number) => boolean | string> {
   if (!config.gateway["all-listeners"])
     return () => "only the ports 80 and 443 are open. Run 'k8s set gateway.all-listeners=true'";
   const isOnNodes = (await readAddressSource(config, kube, signal)) === "nodes";
@@ -94,7 +100,8 @@ async function readObstacles(
     const holder = others.find((service) => portsOf(service).includes(port));
     if (holder !== undefined) return `the Service ${keyOf(holder)} has it. Choose another port`;
     const node = machines.find((each) => reportOf(each).used.includes(port));
-    return node && `a program or Pod on ${node.metadata?.name} uses it. Stop that, or choose another port`;
+    if (node !== undefined) return `a program or Pod on ${node.metadata?.name} uses it. Stop that, or choose another port`;
+    return !isOnNodes || machines.some((each) => reportOf(each).free.includes(port));
   };
 }
 

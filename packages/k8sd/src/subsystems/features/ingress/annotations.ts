@@ -13,6 +13,14 @@ export const accessControl =
   "((basic-)?auth-.*|.*-source-range|(allow|deny|white|black)-?list|.*snippets?|.*modsecurity.*|enable-owasp-core-rules)$";
 /** With these values, an annotation asks for nothing. */
 export const offValues: readonly string[] = ["", "false"];
+/** cert-manager puts this annotation on the Ingress of each challenge. */
+export const openToAll = { key: `${nginxPrefix}whitelist-source-range`, value: "0.0.0.0/0,::/0" } as const;
+
+function activeAnnotations({ metadata }: Ingress): readonly string[] {
+  return Object.entries(metadata?.annotations ?? {})
+    .filter(([key, value]) => !offValues.includes(value) && !(key === openToAll.key && value === openToAll.value))
+    .map(([key]) => key);
+}
 
 const restricts = new RegExp(accessControl);
 const traefikGuards = ["router.middlewares", "router.tls.options"].map((name) => traefikPrefix + name);
@@ -50,12 +58,13 @@ export interface Unread {
 
 /** Finds the annotations of an Ingress that its provider does not follow. */
 export function unreadAnnotations(
-  { metadata }: Ingress,
+  object: Ingress,
   provider: Provider,
   { ingress }: ResolvedClusterConfig,
 ): Unread {
   const hasSnippets = ingress["extra-args"].some((arg) => /\.allowsnippetannotations(=true)?$/i.test(arg));
   const isRead = (key: string): boolean => {
+    if (provider === "nginx" && isPassthrough(object) && restricts.test(key)) return false;
     const name = key.startsWith(nginxPrefix) ? key.slice(nginxPrefix.length) : "";
     if (provider === "nginx") return implemented.has(name) || (hasSnippets && snippets.includes(name));
     return (
@@ -66,11 +75,18 @@ export function unreadAnnotations(
     provider === "nginx"
       ? (restricts.test(key) && !tuning.test(key)) || traefikGuards.includes(key)
       : restricts.test(key);
-  const unread = Object.entries(metadata?.annotations ?? {})
-    .filter(([key, value]) => !offValues.includes(value) && !isRead(key))
-    .map(([key]) => key);
+  const unread = activeAnnotations(object).filter((key) => !isRead(key));
   const isForProxy = (key: string): boolean => key.startsWith(nginxPrefix) || key.startsWith(traefikPrefix);
   return { guards: unread.filter(isGuard), others: unread.filter((key) => !isGuard(key) && isForProxy(key)) };
+}
+
+/** Traefik does not see the requests of such an Ingress. */
+export function isPassthrough({ metadata }: Ingress): boolean {
+  return metadata?.annotations?.[`${nginxPrefix}ssl-passthrough`]?.toLowerCase() === "true";
+}
+
+export function hasAccessControl(ingress: Ingress): boolean {
+  return activeAnnotations(ingress).some((key) => restricts.test(key) || traefikGuards.includes(key));
 }
 
 /** Chooses the provider for an Ingress that names no class. */

@@ -42,7 +42,6 @@ export interface Classes {
   /** The served classes, by name. */
   readonly providers: ReadonlyMap<string, Provider>;
   readonly allIngressClasses: boolean;
-  readonly allIngressRoutes: boolean;
 }
 
 export const classWatches: readonly Watch[] = [
@@ -73,14 +72,12 @@ export function classify(
     if (provider !== undefined) providers.set(metadata?.name ?? "", provider);
   }
 
+  const choosesClasses = settings.compatibility || settings["default-class"];
   const named = all
     .filter(({ metadata }) => metadata?.labels?.[featureLabel] === undefined)
-    .map((ingress) => ({ ingress, className: classOf(ingress, isDefault, providers) }));
-  // Traefik serves one class or all, and "all" includes Ingresses without a class.
-  const allIngressRoutes = settings.compatibility && !otherClasses.some(isOfOtherTraefik);
-  const allIngressClasses =
-    allIngressRoutes &&
-    !named.some(({ className: name }) => name === undefined || (name === "traefik" && !providers.has(name)));
+    .map((ingress) => ({ ingress, className: choosesClasses ? classOf(ingress, isDefault, providers) : givenClass(ingress) }));
+  // Traefik serves one class or all, which would include those of another Traefik.
+  const allIngressClasses = settings.compatibility && !otherClasses.some(isOfOtherTraefik);
   for (const [name, provider] of providers) {
     if (!allIngressClasses && provider === "traefik" && name !== ingressClass) providers.delete(name);
   }
@@ -95,8 +92,11 @@ export function classify(
     otherClasses,
     providers,
     allIngressClasses,
-    allIngressRoutes,
   };
+}
+
+function givenClass({ metadata, spec }: Ingress): string | undefined {
+  return spec?.ingressClassName ?? (metadata?.annotations?.[classAnnotation] || undefined);
 }
 
 /** A class that users have written stays. One that Kubernetes or k8sd has filled in follows the annotations. */
@@ -106,7 +106,7 @@ function classOf(ingress: Ingress, isDefault: boolean, served: ReadonlyMap<strin
   const isDefaulted = writer === undefined && current === ingressClass && writerOf(metadata, "spec") !== undefined;
   if (current !== undefined && writer !== "k8sd" && !isDefaulted) return current;
   const annotated = metadata?.annotations?.[classAnnotation];
-  if (annotated !== undefined) return annotated;
+  if (annotated) return annotated;
   if (current === undefined && !isDefault) return undefined;
   return fittingProvider(ingress) === "nginx" && served.get("nginx") === "nginx" ? "nginx" : ingressClass;
 }
@@ -129,6 +129,6 @@ export function classChange(
   if (className === current) return undefined;
   // The annotation has given the Ingress to another controller.
   if (provider === undefined) return current === undefined ? undefined : { ingressClassName: null };
-  const isAnnotated = ingress.metadata?.annotations?.[classAnnotation] !== undefined;
+  const isAnnotated = Boolean(ingress.metadata?.annotations?.[classAnnotation]);
   return isAnnotated && !isCompatible ? undefined : { ingressClassName: className };
 }

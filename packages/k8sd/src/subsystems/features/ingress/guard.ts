@@ -1,12 +1,17 @@
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
-import type { IngressRoute } from "../../../core/kube/custom-resources.ts";
-import type { Ingress, Manifest } from "../../../core/kube/resources.ts";
-import { traefikRef, withheldLabel } from "../traefik/names.ts";
-import { accessControl, nginxPrefix, offValues, unreadAnnotations } from "./annotations.ts";
+import type { Manifest } from "../../../core/kube/resources.ts";
+import { traefikRef, trafficService } from "../traefik/names.ts";
+import { hasAccessControl, isPassthrough, unreadAnnotations } from "./annotations.ts";
 import type { Classes, ClassifiedIngress } from "./classes.ts";
-import { ingressRoute, nowhere, quoted } from "./ingress-route.ts";
+import { hostsOf } from "./https-redirect.ts";
+import { classField, ingressRoute, nowhere, quoted } from "./ingress-route.ts";
+import { type Rule, rulesOf } from "./rules.ts";
 
-const name = "ck-not-served";
+export const guardName = "ck-not-served";
+
+const metadata = { namespace: traefikRef.namespace, name: guardName };
+const apiVersion = "traefik.io/v1alpha1";
+const nobody = { ipAllowList: { sourceRange: ["0.0.0.0/32"] } };
 
 /** True for an Ingress whose access control Traefik cannot enforce. */
 export function isWithheld({ ingress, provider }: ClassifiedIngress, config: ResolvedClusterConfig): boolean {
@@ -15,96 +20,43 @@ export function isWithheld({ ingress, provider }: ClassifiedIngress, config: Res
 }
 
 /**
- * Keeps withheld Ingresses closed. Their paths respond 403, because another Ingress of the same host may lead to the same
- * backend without a password.
+ * Routes that respond 403, because another Ingress of the same host may lead to the same backend without a password. They come
+ * just before the routes of a withheld Ingress. They come just after those of any other Ingress with access control, which Traefik
+ * drops when a Secret or a Middleware is missing.
  */
 export function guardObjects(classes: Classes, config: ResolvedClusterConfig): readonly Manifest[] {
-  if (!config.ingress.compatibility) return [];
-  const rules = classes.classified
-    .filter((each) => isWithheld(each, config))
-    .flatMap(({ ingress }) => rulesOf(ingress));
-  const routes = rules.map((rule): IngressRoute["spec"]["routes"][number] => ({ ...rule, ...nowhere(name) }));
-  const denyAll: Manifest = {
-    apiVersion: "traefik.io/v1alpha1",
-    kind: "Middleware",
-    metadata: { namespace: traefikRef.namespace, name },
-    spec: { ipAllowList: { sourceRange: ["0.0.0.0/32"] } },
+  const served = classes.classified.filter(({ provider }) => provider !== undefined);
+  const guardsOf = (each: ClassifiedIngress): readonly Rule[] => {
+    const offset = isWithheld(each, config) ? 1 : hasAccessControl(each.ingress) && hasUsualRoutes(each) ? -1 : 0;
+    return offset === 0 ? [] : rulesOf(each, served).map(({ match, priority }) => ({ match, priority: priority + offset }));
   };
-  const route = ingressRoute(name, ["web", "websecure"], routes, classes);
-  return [...labelAtAdmission(classes), ...(routes.length === 0 ? [] : [denyAll, route])];
-}
-
-/** Traefik gives this priority to a default backend. */
-const lowestPriority = -(2 ** 31);
-
-/** Traefik prefers the longer rule. So each rule is written as Traefik does, and wins against the Ingress's own by one. */
-function rulesOf({ metadata, spec }: Ingress): readonly { readonly match: string; readonly priority: number }[] {
-  const aliases = metadata?.annotations?.[`${nginxPrefix}server-alias`]?.split(",").map((each) => each.trim()) ?? [];
-  const fallback = spec?.defaultBackend === undefined ? [] : [""];
-  const rules = (spec?.rules ?? []).flatMap(({ host, http }) => {
-    const hosts = (host ? [host, ...aliases] : []).map((each) => `Host(${quoted(each)})`);
-    const hostRule = hosts.length > 1 ? `(${hosts.join(" || ")})` : hosts.join();
-    return [...(http?.paths ?? []).flatMap(pathRules), ...fallback].map((path) =>
-      [hostRule, path].filter((part) => part !== "").join(" && "),
-    );
-  });
-  return (rules.length === 0 ? fallback : rules).map((match) =>
-    match === "" ? { match: 'PathPrefix("/")', priority: lowestPriority + 1 } : { match, priority: match.length + 1 },
-  );
-}
-
-/** An annotation of another Ingress can turn all paths of a host into regular expressions, so both forms are closed. */
-function pathRules({ path = "", pathType }: { readonly path?: string; readonly pathType: string }): readonly string[] {
-  if (path === "") return [""];
-  if (pathType === "Exact") return [`Path(${quoted(path)})`];
-  const stem = path.replace(/\/$/, "");
-  const prefix = stem === "" ? 'PathPrefix("/")' : `(Path(${quoted(stem)}) || PathPrefix(${quoted(`${stem}/`)}))`;
-  return [prefix, `PathRegexp(${quoted(`(?i)^${path}`)})`];
-}
-
-/** Traefik sees a new Ingress as early as k8sd does, so the API server adds the label itself. k8sd removes it. */
-function labelAtAdmission({ providers }: Classes): readonly Manifest[] {
-  const apiVersion = "admissionregistration.k8s.io/v1";
-  const classNames = JSON.stringify([...providers].flatMap(([each, provider]) => (provider === "traefik" ? each : [])));
-  const asksForGuard = `key.matches(${quoted(accessControl)}) && !(object.metadata.annotations[key] in ${JSON.stringify(offValues)})`;
+  const routes = served.flatMap(guardsOf).map((rule) => ({ ...rule, ...nowhere(guardName) }));
+  if (routes.length === 0) return [];
+  const tunnels = served.filter((each) => each.provider === "nginx" && isPassthrough(each.ingress) && isWithheld(each, config));
   return [
-    {
-      apiVersion,
-      kind: "MutatingAdmissionPolicy",
-      metadata: { name },
-      spec: {
-        failurePolicy: "Fail",
-        reinvocationPolicy: "IfNeeded",
-        matchConstraints: {
-          resourceRules: [
-            {
-              apiGroups: ["networking.k8s.io"],
-              apiVersions: ["v1"],
-              resources: ["ingresses"],
-              operations: ["CREATE", "UPDATE"],
-            },
-          ],
-        },
-        matchConditions: [
-          {
-            name: "class",
-            expression: `has(object.spec.ingressClassName) && object.spec.ingressClassName in ${classNames}`,
-          },
-          {
-            name: "guard",
-            expression: `has(object.metadata.annotations) && object.metadata.annotations.exists(key, ${asksForGuard})`,
-          },
-        ],
-        mutations: [
-          {
-            patchType: "ApplyConfiguration",
-            applyConfiguration: {
-              expression: `Object{metadata: Object.metadata{labels: {"${withheldLabel}": "true"}}}`,
-            },
-          },
-        ],
-      },
-    },
-    { apiVersion, kind: "MutatingAdmissionPolicyBinding", metadata: { name }, spec: { policyName: name } },
+    { apiVersion, kind: "Middleware", metadata, spec: nobody },
+    ingressRoute(guardName, ["web", "websecure"], routes, classes),
+    ...closeTunnels(tunnels.flatMap(({ ingress }) => hostsOf(ingress)), classes),
+  ];
+}
+
+/** With these annotations, a guard would win against the Ingress's own routes, or conflict with their TLS options. */
+function hasUsualRoutes({ ingress }: ClassifiedIngress): boolean {
+  const unusual = /\/(router\.(priority|pathmatcher|rulesyntax|tls\.options)|auth-tls-secret|canary)$/;
+  return !Object.keys(ingress.metadata?.annotations ?? {}).some((key) => unusual.test(key));
+}
+
+/** Traefik passes the TLS connections of these hosts on before it looks at any HTTP route. */
+function closeTunnels(hosts: readonly string[], classes: Classes): readonly Manifest[] {
+  if (hosts.length === 0) return [];
+  const routes = hosts.map((host) => {
+    const match = `HostSNI(${quoted(host)})`;
+    const services = [{ name: trafficService.name, port: 443 }];
+    return { match, priority: match.length + 1, middlewares: [{ name: guardName }], services };
+  });
+  const spec = { ...classField(classes), entryPoints: ["websecure"], routes, tls: { passthrough: true } };
+  return [
+    { apiVersion, kind: "MiddlewareTCP", metadata, spec: nobody },
+    { apiVersion, kind: "IngressRouteTCP", metadata, spec },
   ];
 }

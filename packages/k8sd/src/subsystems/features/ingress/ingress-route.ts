@@ -13,18 +13,18 @@ export function nowhere(middleware: string): Pick<Route, "middlewares" | "servic
   return { middlewares: [{ name: middleware }], services: [{ kind: "TraefikService", name: "noop@internal" }] };
 }
 
-/** Traefik serves the IngressRoutes with k8sd's class or those without a class, never both. */
-export function ingressRoute(
-  name: string,
-  entryPoints: string[],
-  routes: Route[],
-  { allIngressRoutes }: Pick<Classes, "allIngressRoutes">,
-): Manifest {
-  const spec: IngressRoute["spec"] = { entryPoints, routes };
+type Scope = Pick<Classes, "allIngressClasses">;
+
+/** Traefik serves the routes with k8sd's class or those without a class, never both. */
+export function classField({ allIngressClasses }: Scope): { readonly ingressClassName?: string } {
+  return allIngressClasses ? {} : { ingressClassName: ingressClass };
+}
+
+export function ingressRoute(name: string, entryPoints: string[], routes: Route[], scope: Scope): Manifest {
   return {
     apiVersion: "traefik.io/v1alpha1",
     kind: "IngressRoute",
     metadata: { namespace: traefikRef.namespace, name },
-    spec: allIngressRoutes ? spec : { ...spec, ingressClassName: ingressClass },
+    spec: { ...classField(scope), entryPoints, routes },
   };
 }

@@ -15,6 +15,7 @@ import { classChange, classWatches, readClasses } from "./classes.ts";
 import { guardObjects, isWithheld } from "./guard.ts";
 import { hostsOf, redirectObjects } from "./https-redirect.ts";
 import { type IngressFacts, ingressNotes } from "./notes.ts";
+import { labelAtAdmission, needsLabel } from "./withheld-label.ts";
 
 /** Serves Ingresses: HTTP and HTTPS from outside, by host name and path. */
 export const ingress: Feature<IngressFacts> = {
@@ -26,7 +27,7 @@ export const ingress: Feature<IngressFacts> = {
   typeDefinitions: (config) => (usesTraefikCrds(config) ? ["traefik.json"] : []),
   // A new class is served only after its guards exist.
   objects: (facts) => [
-    ...guardObjects(facts, facts.config),
+    ...(facts.config.ingress.compatibility ? [...labelAtAdmission(facts), ...guardObjects(facts, facts.config)] : []),
     ...facts.ownClasses,
     ...redirectObjects(facts, facts.config),
   ],
@@ -59,13 +60,14 @@ export async function readIngressFacts(
   };
 }
 
-export function ingressPatches({ classified, config }: IngressFacts): readonly Patch[] {
+export function ingressPatches(facts: IngressFacts): readonly Patch[] {
+  const { classified, config } = facts;
   return classified.flatMap((each) => {
     const spec = classChange(each, config.ingress.compatibility);
-    const needsLabel = each.provider === "traefik" && isWithheld(each, config);
+    const isLabelled = needsLabel(each, facts, config);
     const hasLabel = each.ingress.metadata?.labels?.[withheldLabel] !== undefined;
-    if (spec === undefined && needsLabel === hasLabel) return [];
-    const metadata = { labels: { [withheldLabel]: needsLabel ? "true" : null } };
+    if (spec === undefined && isLabelled === hasLabel) return [];
+    const metadata = { labels: { [withheldLabel]: isLabelled ? "true" : null } };
     return [{ resource: ingresses, object: each.ingress, change: { metadata, spec: spec ?? {} } }];
   });
 }

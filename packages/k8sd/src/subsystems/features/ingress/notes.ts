@@ -2,7 +2,7 @@ import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { keyOf } from "../common/list-all.ts";
 import { type Note, notesAbout } from "../common/notes.ts";
 import { ingressClass, isOfOtherTraefik } from "../traefik/names.ts";
-import { nginxPrefix, type Provider, traefikPrefix, unreadAnnotations } from "./annotations.ts";
+import { isPassthrough, nginxPrefix, type Provider, traefikPrefix, unreadAnnotations } from "./annotations.ts";
 import { type Backend, backendsOf, type Services, schemeAnnotation, wantsHttp2 } from "./backends.ts";
 import type { Classes, ClassifiedIngress } from "./classes.ts";
 
@@ -62,6 +62,7 @@ function annotationFindings(
   const { guards, others } = unreadAnnotations(ingress, provider, config);
   const remedy = (keys: readonly string[]): string => {
     const otherPrefix = provider === "nginx" ? traefikPrefix : nginxPrefix;
+    if (provider === "nginx" && isPassthrough(ingress)) return "Remove ssl-passthrough, or restrict access in the application.";
     if (!keys.every((key) => key.startsWith(otherPrefix)))
       return "Traefik has no such function; remove the annotation.";
     const rename = `set spec.ingressClassName to ${provider === "nginx" ? ingressClass : "nginx"}`;

@@ -5,7 +5,7 @@ import type { EndpointSlice, Node, Service } from "../../../core/kube/resources.
 import { keyOf } from "../common/list-all.ts";
 import { writerOf } from "../common/patch-objects.ts";
 import { excludedLabel } from "../load-balancer/observe.ts";
-import { portsOf, reportOf, reservedFor } from "./ports.ts";
+import { portsOf, reportOf, reservedFor, usesIpvs } from "./ports.ts";
 
 export interface AddressInput {
   readonly config: ResolvedClusterConfig;
@@ -49,7 +49,7 @@ export function planAddresses({ config, services, machines, slices }: AddressInp
     .toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1))
     .map((service) => {
       const ports = portsOf(service);
-      const refusal = refusePorts(ports, taken, config) ?? refuseNodes(service, usable);
+      const refusal = refuseIpvs(machines) ?? refusePorts(ports, taken, config) ?? refuseNodes(service, usable);
       if (refusal !== undefined) return { service, addresses: [], refusal };
       for (const port of ports) taken.set(port, keyOf(service));
       const open = usable.filter((node) => accepts(node, service));
@@ -70,6 +70,13 @@ function isUnserved(service: Service): boolean {
 }
 
 const ownAddress = "Choose another port, or set load-balancer.cidrs to give the Service an address of its own.";
+
+function refuseIpvs(machines: readonly Node[]): Refusal | undefined {
+  const node = machines.find(usesIpvs)?.metadata?.name;
+  if (node === undefined) return undefined;
+  const message = `kube-proxy on ${node} uses IPVS, which cannot serve the nodes' addresses. Set load-balancer.cidrs, or change its --proxy-mode.`;
+  return { reason: "ProxyMode", message };
+}
 
 function refusePorts(
   ports: readonly string[],

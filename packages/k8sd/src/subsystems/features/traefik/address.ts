@@ -15,7 +15,7 @@ export const addressWatch: Watch = watch({ resource: services, fieldSelector, re
 
 export interface Reach {
   readonly addresses: readonly string[];
-  /** Completes "enabled at". Undefined while a load balancer owes the address. */
+  /** Completes "enabled at". Undefined while MetalLB or the nodes owe the address. */
   readonly place?: string;
   readonly problem: string;
 }
@@ -36,7 +36,7 @@ export async function readReach(
     const more = addresses.length > shownAddresses ? ` and ${addresses.length - shownAddresses} more` : "";
     return { addresses, problem, place: addresses.slice(0, shownAddresses).join(", ") + more };
   }
-  if ((await readAddressSource(config, kube, signal)) === "none") {
+  if (["none", "cloud"].includes(await readAddressSource(config, kube, signal))) {
     const [http, https] = (service.spec?.ports ?? []).map(({ nodePort }) => nodePort);
     return { addresses, problem, place: `the node ports ${http} and ${https}` };
   }

@@ -6,10 +6,8 @@ import { controllers, ingressClass, nginxProviderClass, trafficService, withheld
 /** What Traefik's arguments depend on. It cannot change them while it runs. */
 export interface TraefikSettings {
   readonly config: ResolvedClusterConfig;
-  /** False to serve only k8sd's own IngressClass. */
+  /** False to serve only k8sd's own class, also of IngressRoutes. */
   readonly allIngressClasses: boolean;
-  /** False to serve only the IngressRoutes that name k8sd's own class. */
-  readonly allIngressRoutes: boolean;
   readonly allGatewayClasses: boolean;
   /** Of listeners, besides 80 and 443. */
   readonly gatewayPorts: readonly number[];
@@ -38,6 +36,8 @@ export function traefikArgs(settings: TraefikSettings): readonly string[] {
     "--global.sendanonymoususage=false",
     ...entryPointArgs(settings),
     "--ping=true",
+    // Otherwise, a second Ingress of a host switches off its check of client certificates.
+    ...(ingress.compatibility ? ["--core.stricttlsoptions=true"] : []),
     ...(ingress["default-tls-secret"] ? [`--providers.file.directory=${certificateDirectory}`] : []),
     ...(ingress.enabled ? ingressArgs(settings) : []),
     ...(usesTraefikCrds(settings.config) ? [...nginxArgs, ...crdArgs(settings)] : []),
@@ -99,8 +99,8 @@ const nginxArgs = provider(
   `publishservice=${published}`,
 );
 
-function crdArgs({ allIngressRoutes }: TraefikSettings): readonly string[] {
-  return provider("kubernetescrd", "allowemptyservices=true", !allIngressRoutes && `ingressclass=${ingressClass}`);
+function crdArgs({ allIngressClasses }: TraefikSettings): readonly string[] {
+  return provider("kubernetescrd", "allowemptyservices=true", !allIngressClasses && `ingressclass=${ingressClass}`);
 }
 
 function gatewayArgs({ allGatewayClasses, hasTcpRoutes }: TraefikSettings): readonly string[] {

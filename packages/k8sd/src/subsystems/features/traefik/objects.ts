@@ -3,6 +3,7 @@ import type { IServicePort } from "kubernetes-models/v1";
 import { featureImages } from "../../../core/components/feature-images.ts";
 import type { Manifest } from "../../../core/kube/resources.ts";
 import { probes, unprivileged } from "../common/system-pods.ts";
+import { askForPorts } from "../service-addresses/ports.ts";
 import { entryPointOf, pingPort, type TraefikSettings, traefikArgs } from "./args.ts";
 import { defaultCertificate } from "./default-certificate.ts";
 import { traefikRef, trafficService } from "./names.ts";
@@ -13,6 +14,7 @@ const labels = { "app.kubernetes.io/name": name };
 
 export interface TraefikFacts extends TraefikSettings {
   readonly isNeeded: boolean;
+  readonly askedPorts: readonly number[];
   /** Users have added host ports to the DaemonSet, so a node cannot run two of its Pods. */
   readonly hasHostPorts: boolean;
 }
@@ -33,7 +35,7 @@ export function traefikObjects(facts: TraefikFacts): readonly Manifest[] {
     {
       apiVersion: "v1",
       kind: "Service",
-      metadata: { ...trafficService, labels },
+      metadata: { ...trafficService, labels, annotations: askForPorts(facts.askedPorts) },
       spec: {
         type: "LoadBalancer",
         externalTrafficPolicy: config.ingress["external-traffic-policy"] === "Cluster" ? "Cluster" : "Local",

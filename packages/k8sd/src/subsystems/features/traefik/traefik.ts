@@ -8,6 +8,7 @@ import type { Feature } from "../common/feature.ts";
 import { rolloutProblem } from "../common/rollout.ts";
 import { gatewayWatches, needsTraefik, readGateways } from "../gateway/read-gateways.ts";
 import { classWatches, readClasses } from "../ingress/classes.ts";
+import { reportWatch } from "../service-addresses/ports.ts";
 import { traefikRef } from "./names.ts";
 import { type TraefikFacts, traefikObjects } from "./objects.ts";
 
@@ -17,9 +18,10 @@ export const traefik: Feature<TraefikFacts> = {
   version: imageVersion("traefik"),
   enabled: ({ ingress, gateway }) => ingress.enabled === true || gateway.enabled === true,
   read: readTraefikFacts,
-  watches: ({ config }) => [
+  watches: ({ config, askedPorts }) => [
     ...(config.ingress.enabled ? classWatches : []),
     ...(config.gateway.enabled ? gatewayWatches : []),
+    ...(askedPorts.length === 0 ? [] : [reportWatch]),
   ],
   objects: traefikObjects,
   observe: async ({ isNeeded }, kube, signal) => {
@@ -33,8 +35,8 @@ async function readTraefikFacts(
   kube: KubeClient,
   signal: AbortSignal,
 ): Promise<TraefikFacts> {
-  const { allIngressClasses, allIngressRoutes } = await readClasses(config, kube, signal);
-  const { gateways, allGatewayClasses, gatewayPorts, hasTcpRoutes } = await readGateways(config, kube, signal);
+  const { allIngressClasses } = await readClasses(config, kube, signal);
+  const { gateways, allGatewayClasses, gatewayPorts, askedPorts, hasTcpRoutes } = await readGateways(config, kube, signal);
   const isNeeded = needsTraefik(config, gateways);
   const running: Observed<IDaemonSet> | undefined = isNeeded
     ? await readObject({ apiVersion: "apps/v1", ...traefikRef }, kube, signal)
@@ -46,9 +48,9 @@ async function readTraefikFacts(
     isNeeded,
     hasHostPorts,
     allIngressClasses,
-    allIngressRoutes,
     allGatewayClasses,
     gatewayPorts,
+    askedPorts,
     hasTcpRoutes,
   };
 }

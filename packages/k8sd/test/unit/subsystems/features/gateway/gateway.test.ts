@@ -36,14 +36,14 @@ test("gateway works without Traefik once k8sd has accepted its class", async () 
 
 test("listeners open the ports that the shared Service can have", async () => {
   const kube = fakeKube({
-    "gateways/web": gateway("web", 80, 8080, 22, 9000, 65_099),
-    "nodes/n1": { metadata: { name: "n1", annotations: { "k8sd.io/service-ports": "free=80/TCP used=9000/TCP" } } },
+    "gateways/web": gateway("web", 80, 8080, 22, 9000, 9001, 65_099),
+    "nodes/n1": { metadata: { name: "n1", annotations: { "k8sd.io/service-ports": "free=80/TCP,8080/TCP used=9000/TCP" } } },
   });
   const ports = async (config: ReturnType<typeof newCluster>) =>
     (await readGateways(config, kube, signal)).gatewayPorts;
   expect(await ports(newCluster(on))).toEqual([8080]);
   expect(await ports(newCluster({ ...on, "load-balancer": { enabled: true, cidrs: ["10.0.0.1/32"] } }))).toEqual([
-    22, 8080, 9000,
+    22, 8080, 9000, 9001,
   ]);
   expect(await ports(upgradedCluster(on))).toEqual([]);
 });

@@ -57,7 +57,7 @@ describe("classes", () => {
     const untouched = { provider: undefined, classes: ["cilium"], change: undefined, notes: [] };
     expect(await plan(inClass("nginx", password), theirs)).toMatchObject(untouched);
     const classless = await plan(site("shop"), theirs);
-    expect(classless).toMatchObject({ ...untouched, facts: { allIngressClasses: false } });
+    expect(classless).toMatchObject({ ...untouched, change: { metadata: { labels: { "k8sd.io/not-served": "true" } }, spec: {} } });
     expect(JSON.stringify(classless.objects)).not.toContain("is-default-class");
   });
 
@@ -67,7 +67,7 @@ describe("classes", () => {
     expect(await plan(inClass("own"), named({ labels: { "app.kubernetes.io/name": "traefik" } }))).toMatchObject({
       provider: undefined,
       notes: [],
-      facts: { allIngressClasses: false, allIngressRoutes: false },
+      facts: { allIngressClasses: false },
     });
   });
 
@@ -106,10 +106,23 @@ describe("access control", () => {
 
   test.each([
     ["nginx", password],
-    ["nginx", { [nginx("enable-modsecurity")]: "false", [nginx("auth-cache-key")]: "$remote_user" }],
     ["cilium", middleware],
+  ])("that the class %s enforces has a guard behind it, for a missing Secret or Middleware", async (name, annotations) => {
+    const { rules } = await plan(inClass(name, annotations));
+    expect(rules("ck-not-served").map(({ match, priority }) => priority - match.length)).toEqual([-1]);
+  });
+
+  test("with ssl-passthrough closes the TLS connections too", async () => {
+    const { objects } = await plan(inClass("nginx", { ...password, [nginx("ssl-passthrough")]: "true" }));
+    expect(objects.map(({ kind }) => kind)).toContain("IngressRouteTCP");
+  });
+
+  test.each([
+    ["nginx", { [nginx("enable-modsecurity")]: "false" }],
+    ["nginx", { [nginx("auth-tls-secret")]: "default/ca" }],
     ["cilium", { [nginx("affinity")]: "cookie" }],
-  ])("leaves an Ingress of the class %s open to its own rules: %j", async (name, annotations) => {
+    ["cilium", { [nginx("whitelist-source-range")]: "0.0.0.0/0,::/0" }],
+  ])("needs no guard in the class %s for %j", async (name, annotations) => {
     expect((await plan(inClass(name, annotations))).rules("ck-not-served")).toEqual([]);
   });
 });

@@ -81,9 +81,15 @@ test("Services of other load balancers are left alone, and a requested address i
 });
 
 test("a program that starts later does not take a Service's port", () => {
-  const first = nextReport({ free: [], used: [] }, ["80/TCP", "81/TCP"], ["81/TCP", "22/TCP", "45000/UDP"]);
-  expect(first).toEqual({ free: ["80/TCP"], used: ["22/TCP", "81/TCP"] });
-  expect(nextReport(first, ["80/TCP", "81/TCP"], ["80/TCP"])).toEqual({ free: ["80/TCP", "81/TCP"], used: [] });
+  const asked = ["80/TCP", "81/TCP"];
+  const first = nextReport({ free: [], used: [] }, { asked, held: [] }, ["81/TCP", "22/TCP"]);
+  expect(first).toEqual({ free: ["80/TCP"], used: ["81/TCP"] });
+  expect(nextReport(first, { asked, held: asked }, asked)).toEqual(first);
+  expect(nextReport(first, { asked, held: [] }, ["80/TCP"])).toEqual({ free: ["81/TCP"], used: ["80/TCP"] });
+});
+
+test("no Service gets the nodes' addresses while a kube-proxy uses IPVS", () => {
+  expect(plan([service("a", 80)], [node(1), node(2, "ipvs")])).toEqual({ a: "ProxyMode" });
 });
 
 test("only sockets that wait for other machines use a port", () => {

@@ -13,9 +13,9 @@ const facts = (user: User) => ({
   isNeeded: true,
   hasHostPorts: false,
   allIngressClasses: false,
-  allIngressRoutes: false,
   allGatewayClasses: false,
   gatewayPorts: [],
+  askedPorts: [],
   hasTcpRoutes: false,
 });
 const both = { ingress: { enabled: true }, gateway: { enabled: true } };
