@@ -15,7 +15,8 @@ import { apply, featureMessages, leavesNothing, reads, webServer } from "./visit
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
 
-const config = "cluster-config: { network: { enabled: true }, load-balancer: { enabled: true, node-addresses: false } }";
+const config =
+  "cluster-config: { network: { enabled: true }, load-balancer: { enabled: true, node-addresses: false } }";
 
 describe.skipIf(reason !== undefined)("the load balancer", () => {
   let network: Network;

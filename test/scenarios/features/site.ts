@@ -24,7 +24,8 @@ export async function create(host: Host, ...items: object[]): Promise<void> {
 export async function request(client: Host, node: Pick<Host, "address">, url: string, ...options: string[]) {
   const argv = [
     "curl",
-    "-sSk", "--http1.1",
+    "-sSk",
+    "--http1.1",
     "--max-time",
     "5",
     "--connect-to",

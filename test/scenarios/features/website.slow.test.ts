@@ -63,7 +63,7 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
     await host.run("k8s", "set", `ingress.acme-server=${acme.directory}`, `ingress.acme-server-ca=${acme.ca}`);
     await typeOnNode("sudo k8s set ingress.acme-email=you@shop.example");
     await typeOnNode(
-      "sudo k8s kubectl patch ingress shop --patch='{spec: {tls: [{hosts: [shop.example], secretName: shop-tls}]}}'",
+      `sudo k8s kubectl patch ingress shop --patch='{"spec": {"tls": [{"hosts": ["shop.example"], "secretName": "shop-tls"}]}}'`,
     );
     const verified = () => client.tryRun(["curl", "-fsS", "--cacert", acme.rootFile, "https://shop.example"]);
     await expect.poll(verified, { ...soon, timeout: 300_000 }).toMatchObject({ exitCode: 0 });

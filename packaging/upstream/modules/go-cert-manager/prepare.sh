@@ -15,3 +15,8 @@ chmod -R u+w src
 # The clients of the DNS providers are most of what would be compiled.
 sed -i -e '/"github.com\/cert-manager\/cert-manager\/pkg\/issuer\/acme\/dns"$/d' \
   -e 's/dns.NewSolver(ctx)/http.NewSolver(ctx)/' src/pkg/controller/acmechallenges/controller.go
+
+for command in controller acmesolver; do
+  mkdir "$command"
+  mv "$command.go" "$command/"
+done

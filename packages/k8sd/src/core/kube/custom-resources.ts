@@ -61,7 +61,12 @@ interface IngressRouteTcp {
   apiVersion: "traefik.io/v1alpha1";
   kind: "IngressRouteTCP";
   spec: Omit<IngressRoute["spec"], "routes"> & {
-    routes: { match: string; priority: number; middlewares: { name: string }[]; services: { name: string; port: number }[] }[];
+    routes: {
+      match: string;
+      priority: number;
+      middlewares: { name: string }[];
+      services: { name: string; port: number }[];
+    }[];
     tls: { passthrough: boolean };
   };
 }

@@ -43,7 +43,7 @@ export function createFeatures(core: Core): Subsystem {
             config: core.config,
             kube: member.kubeAs("kubelet"),
             listening: listeningPorts,
- usesIpvs: async () => (await readArgs(core.paths, "kube-proxy")).get("--proxy-mode") === "ipvs",
+            usesIpvs: async () => (await readArgs(core.paths, "kube-proxy")).get("--proxy-mode") === "ipvs",
           }),
         ),
     ],

@@ -37,7 +37,9 @@ export const gateway: Feature<GatewayFacts> = {
     const names = new Set([gatewayClass, ...classes.map(({ metadata }) => metadata?.name ?? "")]);
     return [
       classForGateways,
-      ...(config.gateway["all-listeners"] ? refuseGateways([...names], reach?.addresses ?? [], config.ingress.enabled) : []),
+      ...(config.gateway["all-listeners"]
+        ? refuseGateways([...names], reach?.addresses ?? [], config.ingress.enabled)
+        : []),
     ];
   },
   adjust: ({ classes, reach }, kube, signal) =>

@@ -100,7 +100,8 @@ async function readPortRules(
     const holder = others.find((service) => portsOf(service).includes(port));
     if (holder !== undefined) return `the Service ${keyOf(holder)} has it. Choose another port`;
     const node = machines.find((each) => reportOf(each).used.includes(port));
-    if (node !== undefined) return `a program or Pod on ${node.metadata?.name} uses it. Stop that, or choose another port`;
+    if (node !== undefined)
+      return `a program or Pod on ${node.metadata?.name} uses it. Stop that, or choose another port`;
     return !isOnNodes || machines.some((each) => reportOf(each).free.includes(port));
   };
 }

@@ -5,14 +5,19 @@ const name = "ck-gateway";
 
 const noTcpOnWebPorts: IValidation = {
   expression: 'object.spec.listeners.all(each, each.protocol != "TCP" || !(each.port in [80, 443]))',
-  message: "spec.listeners: a TCP listener on port 80 or 443 would get the connections of all Ingresses. Choose another port.",
+  message:
+    "spec.listeners: a TCP listener on port 80 or 443 would get the connections of all Ingresses. Choose another port.",
 };
 
 /**
  * Refuses a Gateway that asks for an address of its own. Traefik would report it as programmed, and publish its routes at the
  * shared address, which may be a public one. Also refuses TCP on the ports of the ingress, which would get all its connections.
  */
-export function refuseGateways(classNames: readonly string[], shared: readonly string[], hasIngress: boolean): readonly Manifest[] {
+export function refuseGateways(
+  classNames: readonly string[],
+  shared: readonly string[],
+  hasIngress: boolean,
+): readonly Manifest[] {
   const apiVersion = "admissionregistration.k8s.io/v1";
   const isUnchanged =
     "oldObject != null && has(oldObject.spec.addresses) && oldObject.spec.addresses == object.spec.addresses";

@@ -57,11 +57,7 @@ export interface Unread {
 }
 
 /** Finds the annotations of an Ingress that its provider does not follow. */
-export function unreadAnnotations(
-  object: Ingress,
-  provider: Provider,
-  { ingress }: ResolvedClusterConfig,
-): Unread {
+export function unreadAnnotations(object: Ingress, provider: Provider, { ingress }: ResolvedClusterConfig): Unread {
   const hasSnippets = ingress["extra-args"].some((arg) => /\.allowsnippetannotations(=true)?$/i.test(arg));
   const isRead = (key: string): boolean => {
     if (provider === "nginx" && isPassthrough(object) && restricts.test(key)) return false;

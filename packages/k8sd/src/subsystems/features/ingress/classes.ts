@@ -75,7 +75,10 @@ export function classify(
   const choosesClasses = settings.compatibility || settings["default-class"];
   const named = all
     .filter(({ metadata }) => metadata?.labels?.[featureLabel] === undefined)
-    .map((ingress) => ({ ingress, className: choosesClasses ? classOf(ingress, isDefault, providers) : givenClass(ingress) }));
+    .map((ingress) => ({
+      ingress,
+      className: choosesClasses ? classOf(ingress, isDefault, providers) : givenClass(ingress),
+    }));
   // Traefik serves one class or all, which would include those of another Traefik.
   const allIngressClasses = settings.compatibility && !otherClasses.some(isOfOtherTraefik);
   for (const [name, provider] of providers) {

@@ -28,15 +28,22 @@ export function guardObjects(classes: Classes, config: ResolvedClusterConfig): r
   const served = classes.classified.filter(({ provider }) => provider !== undefined);
   const guardsOf = (each: ClassifiedIngress): readonly Rule[] => {
     const offset = isWithheld(each, config) ? 1 : hasAccessControl(each.ingress) && hasUsualRoutes(each) ? -1 : 0;
-    return offset === 0 ? [] : rulesOf(each, served).map(({ match, priority }) => ({ match, priority: priority + offset }));
+    return offset === 0
+      ? []
+      : rulesOf(each, served).map(({ match, priority }) => ({ match, priority: priority + offset }));
   };
   const routes = served.flatMap(guardsOf).map((rule) => ({ ...rule, ...nowhere(guardName) }));
   if (routes.length === 0) return [];
-  const tunnels = served.filter((each) => each.provider === "nginx" && isPassthrough(each.ingress) && isWithheld(each, config));
+  const tunnels = served.filter(
+    (each) => each.provider === "nginx" && isPassthrough(each.ingress) && isWithheld(each, config),
+  );
   return [
     { apiVersion, kind: "Middleware", metadata, spec: nobody },
     ingressRoute(guardName, ["web", "websecure"], routes, classes),
-    ...closeTunnels(tunnels.flatMap(({ ingress }) => hostsOf(ingress)), classes),
+    ...closeTunnels(
+      tunnels.flatMap(({ ingress }) => hostsOf(ingress)),
+      classes,
+    ),
   ];
 }
 

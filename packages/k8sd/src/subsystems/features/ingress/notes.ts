@@ -62,7 +62,8 @@ function annotationFindings(
   const { guards, others } = unreadAnnotations(ingress, provider, config);
   const remedy = (keys: readonly string[]): string => {
     const otherPrefix = provider === "nginx" ? traefikPrefix : nginxPrefix;
-    if (provider === "nginx" && isPassthrough(ingress)) return "Remove ssl-passthrough, or restrict access in the application.";
+    if (provider === "nginx" && isPassthrough(ingress))
+      return "Remove ssl-passthrough, or restrict access in the application.";
     if (!keys.every((key) => key.startsWith(otherPrefix)))
       return "Traefik has no such function; remove the annotation.";
     const rename = `set spec.ingressClassName to ${provider === "nginx" ? ingressClass : "nginx"}`;

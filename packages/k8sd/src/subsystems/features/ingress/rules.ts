@@ -32,7 +32,8 @@ export function rulesOf({ ingress, provider }: ClassifiedIngress, all: readonly 
 
 /** One such Ingress turns all paths of its host into regular expressions. */
 function usesRegex({ metadata: { annotations = {} } = {}, spec }: Ingress, host: string | undefined): boolean {
-  const asks = annotations[`${nginxPrefix}use-regex`]?.toLowerCase() === "true" || annotations[`${nginxPrefix}rewrite-target`];
+  const asks =
+    annotations[`${nginxPrefix}use-regex`]?.toLowerCase() === "true" || annotations[`${nginxPrefix}rewrite-target`];
   return Boolean(asks) && spec?.rules?.some((rule) => rule.host === host) === true;
 }
 

@@ -3,14 +3,18 @@ import type { Manifest } from "../../../core/kube/resources.ts";
 import { withheldLabel } from "../traefik/names.ts";
 import { accessControl, offValues, openToAll } from "./annotations.ts";
 import { type Classes, type ClassifiedIngress, classAnnotation } from "./classes.ts";
-import { guardName as name, isWithheld } from "./guard.ts";
+import { isWithheld, guardName as name } from "./guard.ts";
 import { quoted } from "./ingress-route.ts";
 
 /** While Traefik serves all classes, it also takes Ingresses without one that have such an annotation, or none. */
 const takenAnnotations: readonly string[] = ["", "traefik"];
 
 /** True for an Ingress that Traefik's own provider would serve, and must not. */
-export function needsLabel(each: ClassifiedIngress, { allIngressClasses }: Classes, config: ResolvedClusterConfig): boolean {
+export function needsLabel(
+  each: ClassifiedIngress,
+  { allIngressClasses }: Classes,
+  config: ResolvedClusterConfig,
+): boolean {
   if (each.provider !== undefined) return each.provider === "traefik" && isWithheld(each, config);
   const { metadata, spec } = each.ingress;
   const isTaken = takenAnnotations.includes(metadata?.annotations?.[classAnnotation] ?? "");
@@ -27,7 +31,9 @@ export function labelAtAdmission({ providers, allIngressClasses }: Classes): rea
   const isGuard = `key.matches(${quoted(accessControl)}) && !(${value} in ${JSON.stringify(offValues)}) && !(${isOpen})`;
   const expression = [
     `object.spec.?ingressClassName.orValue(${annotated}) in ${classNames} && has(object.metadata.annotations) && object.metadata.annotations.exists(key, ${isGuard})`,
-    ...(allIngressClasses ? [`!has(object.spec.ingressClassName) && ${annotated} in ${JSON.stringify(takenAnnotations)}`] : []),
+    ...(allIngressClasses
+      ? [`!has(object.spec.ingressClassName) && ${annotated} in ${JSON.stringify(takenAnnotations)}`]
+      : []),
   ].join(" || ");
   return [
     {

@@ -55,7 +55,8 @@ export function nextReport(
   { asked, held }: { readonly asked: readonly string[]; readonly held: readonly string[] },
   listening: readonly string[],
 ): PortReport {
-  const isFree = (port: string): boolean => !listening.includes(port) || (before.free.includes(port) && held.includes(port));
+  const isFree = (port: string): boolean =>
+    !listening.includes(port) || (before.free.includes(port) && held.includes(port));
   const ports = [...new Set(asked)].sort();
   return { free: ports.filter(isFree), used: ports.filter((port) => !isFree(port)) };
 }

@@ -8,7 +8,16 @@ import type { Controller } from "../../../core/operations/controller.ts";
 import { listAll } from "../common/list-all.ts";
 import { addressSource } from "./address-source.ts";
 import { hasNodeAddresses } from "./plan-addresses.ts";
-import { formatReport, ipvsReport, loadBalancers, nextReport, portsOf, portsToCheck, reportAnnotation, reportOf } from "./ports.ts";
+import {
+  formatReport,
+  ipvsReport,
+  loadBalancers,
+  nextReport,
+  portsOf,
+  portsToCheck,
+  reportAnnotation,
+  reportOf,
+} from "./ports.ts";
 
 export interface ReportPortsDeps {
   /** Of this node. */

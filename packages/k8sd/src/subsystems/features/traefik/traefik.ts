@@ -36,7 +36,11 @@ async function readTraefikFacts(
   signal: AbortSignal,
 ): Promise<TraefikFacts> {
   const { allIngressClasses } = await readClasses(config, kube, signal);
-  const { gateways, allGatewayClasses, gatewayPorts, askedPorts, hasTcpRoutes } = await readGateways(config, kube, signal);
+  const { gateways, allGatewayClasses, gatewayPorts, askedPorts, hasTcpRoutes } = await readGateways(
+    config,
+    kube,
+    signal,
+  );
   const isNeeded = needsTraefik(config, gateways);
   const running: Observed<IDaemonSet> | undefined = isNeeded
     ? await readObject({ apiVersion: "apps/v1", ...traefikRef }, kube, signal)

@@ -7,7 +7,7 @@ const withNetwork = (user: User) => fromUserFacing({ network: { enabled: true },
 export const newCluster = (user: User = {}) => applyNewClusterDefaults(withNetwork(user));
 export const upgradedCluster = (user: User = {}) => applyDefaults(withNetwork(user));
 
-export const signal = new AbortController().signal;
+export const signal: AbortSignal = new AbortController().signal;
 
 /** The entry of `managedFields` with which a manager owns a field. */
 export function writtenBy(manager: string, ...path: string[]) {

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { applyDefaults } from "../../../../src/core/config/defaults.ts";
 import { emptyClusterConfig } from "../../../../src/core/config/types.ts";
-import { allFeatures } from "../../../../src/subsystems/features/all-features.ts";
 import type { KubeClient } from "../../../../src/core/kube/kube-client.ts";
+import { allFeatures } from "../../../../src/subsystems/features/all-features.ts";
 import { fakeKube } from "./fake-kube.ts";
 import { signal } from "./fixtures.ts";
 
@@ -16,7 +16,9 @@ test("programs of features are not restarted on a machine that is too busy for a
       const own = await feature.read?.(config, fakeKube({}) as KubeClient, signal);
       return feature.objects({ config, nodes: 1, readyNodes: 1, ...own });
     });
-  const workloads = (await Promise.all(objects)).flat().filter((each) => each.kind === "Deployment" || each.kind === "DaemonSet");
+  const workloads = (await Promise.all(objects))
+    .flat()
+    .filter((each) => each.kind === "Deployment" || each.kind === "DaemonSet");
   expect(workloads.map(({ metadata }) => metadata?.name).toSorted()).toEqual([
     ...["ck-traefik", "controller", "coredns", "local-path-provisioner", "metrics-server", "speaker"],
   ]);

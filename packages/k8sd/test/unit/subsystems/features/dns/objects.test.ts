@@ -18,7 +18,10 @@ test("the Service kube-dns leads to the Pods, and a policy that misses their lab
   const selecting = (value: string) => ({
     spec: { podSelector: {}, egress: [{ to: [{ podSelector: { matchLabels: { "k8s-app": value } } }] }] },
   });
-  for (const [label, other] of [["coredns", "kube-dns"], ["kube-dns", "coredns"]] as const) {
+  for (const [label, other] of [
+    ["coredns", "kube-dns"],
+    ["kube-dns", "coredns"],
+  ] as const) {
     const config = newCluster({ dns: { "kube-dns-label": label === "kube-dns" } });
     const services = dnsObjects({ config, nodes: 1, readyNodes: 1 }).filter(({ kind }) => kind === "Service");
     const spec = { selector: { "k8s-app": label } };

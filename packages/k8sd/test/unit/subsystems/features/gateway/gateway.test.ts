@@ -37,7 +37,9 @@ test("gateway works without Traefik once k8sd has accepted its class", async () 
 test("listeners open the ports that the shared Service can have", async () => {
   const kube = fakeKube({
     "gateways/web": gateway("web", 80, 8080, 22, 9000, 9001, 65_099),
-    "nodes/n1": { metadata: { name: "n1", annotations: { "k8sd.io/service-ports": "free=80/TCP,8080/TCP used=9000/TCP" } } },
+    "nodes/n1": {
+      metadata: { name: "n1", annotations: { "k8sd.io/service-ports": "free=80/TCP,8080/TCP used=9000/TCP" } },
+    },
   });
   const ports = async (config: ReturnType<typeof newCluster>) =>
     (await readGateways(config, kube, signal)).gatewayPorts;

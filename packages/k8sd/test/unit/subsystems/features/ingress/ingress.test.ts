@@ -57,7 +57,10 @@ describe("classes", () => {
     const untouched = { provider: undefined, classes: ["cilium"], change: undefined, notes: [] };
     expect(await plan(inClass("nginx", password), theirs)).toMatchObject(untouched);
     const classless = await plan(site("shop"), theirs);
-    expect(classless).toMatchObject({ ...untouched, change: { metadata: { labels: { "k8sd.io/not-served": "true" } }, spec: {} } });
+    expect(classless).toMatchObject({
+      ...untouched,
+      change: { metadata: { labels: { "k8sd.io/not-served": "true" } }, spec: {} },
+    });
     expect(JSON.stringify(classless.objects)).not.toContain("is-default-class");
   });
 
@@ -107,10 +110,13 @@ describe("access control", () => {
   test.each([
     ["nginx", password],
     ["cilium", middleware],
-  ])("that the class %s enforces has a guard behind it, for a missing Secret or Middleware", async (name, annotations) => {
-    const { rules } = await plan(inClass(name, annotations));
-    expect(rules("ck-not-served").map(({ match, priority }) => priority - match.length)).toEqual([-1]);
-  });
+  ])(
+    "that the class %s enforces has a guard behind it, for a missing Secret or Middleware",
+    async (name, annotations) => {
+      const { rules } = await plan(inClass(name, annotations));
+      expect(rules("ck-not-served").map(({ match, priority }) => priority - match.length)).toEqual([-1]);
+    },
+  );
 
   test("with ssl-passthrough closes the TLS connections too", async () => {
     const { objects } = await plan(inClass("nginx", { ...password, [nginx("ssl-passthrough")]: "true" }));
