@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Host, load } from "../make/checkout.mts";
-import { bootstrapping, etcd, kubernetes, loopback, makeClusters, postgres } from "../make/clusters.mts";
+import { bootstrapping, etcd, ingress, kubernetes, loopback, makeClusters, postgres } from "../make/clusters.mts";
 import { k8s } from "../make/content.mts";
 
 const { makeImage } = await load<{ makeImage(options: object): { readonly archive: Buffer } }>(
@@ -25,4 +25,4 @@ const additions = {
   questions: ["images"],
   fill,
 };
-await makeClusters({ kubernetes: () => kubernetes(additions), loopback, etcd, postgres, bootstrapping }, ["known"]);
+await makeClusters({ kubernetes: () => kubernetes(additions), ingress, loopback, etcd, postgres, bootstrapping }, ["known"]);

@@ -30,6 +30,7 @@ import {
 } from "./content.mts";
 import { prolongCertificates } from "./long-lived.mts";
 import { identityOf, operationsOf, type Row } from "./rows.mts";
+import { siteObjects, visitSites } from "../sites.ts";
 
 const run = promisify(execFile);
 const state = `${common}/var/lib/k8sd/state`;
@@ -113,6 +114,27 @@ export async function kubernetes(additions?: Additions): Promise<Record<string, 
     "control-plane-sqlite": { known: founder, identity: identityOf(nodeDb(n1)) },
     worker: { known: worker, identity: identityOf(nodeDb(w1)) },
   };
+}
+
+/** A node whose ingress and gateway serve some sites, and refuse others. */
+export async function ingress(): Promise<Record<string, Made>> {
+  const staged = await stagedForTests({ images: ["traefik"] });
+  await using network = await createNodeNetwork(staged);
+  await using n1 = await createNode({ name: "n1", staged, network, flags: [] });
+  const features = { network: { enabled: true }, ingress: { enabled: true }, gateway: { enabled: true } };
+  const config = JSON.stringify({ "cluster-config": { ...features, "metrics-server": { enabled: false } } });
+  await k8s(n1, ["bootstrap", "--address", n1.address, "--timeout", "180s", "--file", "-"], config);
+  const kubectl = (argv: string, stdin?: string): Promise<string> => k8s(n1, ["kubectl", ...argv.split(" ")], stdin);
+  await kubectl("wait serviceaccount/default crd/httproutes.gateway.networking.k8s.io --for=create --timeout=180s");
+  await becomesReady(n1);
+  await kubectl("run web --image=localhost/k8sd/web:1");
+  await kubectl("expose pod/web --type=LoadBalancer --port=8000 --target-port=80");
+  await kubectl("apply --validate=false -f -", JSON.stringify({ apiVersion: "v1", kind: "List", items: siteObjects }));
+  await kubectl("wait pods --all --all-namespaces --for=condition=Ready --timeout=180s");
+  await kubectl("wait gateway/web --for=condition=Programmed --timeout=180s");
+  await writeFile(join(out, "pages.json"), `${JSON.stringify(await visitSites(n1), undefined, 2)}\n`);
+  await pack(n1, { "control-plane-ingress": n1 });
+  return { "control-plane-ingress": { known: { address: n1.address, answers: {} } } };
 }
 
 /** A node with only the loopback address, which a daemon can open without a test host. */
