@@ -305,6 +305,18 @@ programs:
         ginkgo: github.com/onsi/ginkgo/v2/ginkgo
       variables: *kubernetesVariables
 
+  # The Gateway API's conformance suite, and the server of its Pods.
+  gateway-conformance:
+    version: &gatewayApi 1.6.1
+    files: [gateway-conformance/suite, gateway-conformance/echo-basic]
+    optional: true
+    sources: [go]
+    go:
+      directory: packaging/upstream/modules/go-gateway-conformance
+      packages:
+        suite: .
+        echo-basic: sigs.k8s.io/gateway-api/conformance/echo-basic
+
   conformance-tools:
     version: "12"
     files: [conformance/root/bin/bash, conformance/root/usr/bin/curl, conformance/root/usr/bin/dig]
@@ -377,7 +389,7 @@ typeDefinitions:
       module: go.universe.tf/metallb
       path: config/crd/bases
     gateway-api:
-      version: 1.6.1
+      version: *gatewayApi
       module: sigs.k8s.io/gateway-api
       path: config/crd/standard
       # Traefik reads TCPRoutes only in this version.

@@ -4,6 +4,7 @@ import { type FeatureImage, featureImages } from "@k8sd/k8sd/core/components/fea
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { type Cache, cacheKey } from "./cache.ts";
 import { conformanceTests, conformanceTools, makeConformanceImage } from "./conformance-image.ts";
+import { gatewayConformance, makeEchoImage } from "./echo-image.ts";
 import { imagePrograms, makeFeatureImage } from "./feature-images.ts";
 import { type MadeImage, makeImages } from "./images/make-images.ts";
 import type { HostLayer, Manifest, Program, TypeDefinitions } from "./manifest.ts";
@@ -60,6 +61,9 @@ export async function planParts(manifest: Manifest, selection: Selection, deps: 
     await typeDefinitionsPart(manifest.typeDefinitions, deps),
     ...(await Promise.all(selection.images.map((name) => featureImagePart(name, manifest, layer, deps)))),
     ...(selection.also.includes(conformanceTests) ? [await conformanceImagePart(manifest, deps)] : []),
+    ...(await Promise.all(
+      programs.filter(({ name }) => name === gatewayConformance).map((suite) => echoImagePart(suite, deps)),
+    )),
   ];
 }
 
@@ -130,10 +134,7 @@ async function imagesPart(layer: Part, deps: PlanDeps): Promise<Part> {
 async function featureImagePart(name: FeatureImage, manifest: Manifest, layer: Part, deps: PlanDeps): Promise<Part> {
   const program = manifest.programs.find((each) => each.name === imagePrograms[name].entry);
   const source = program === undefined ? layer : await programPart(program, deps);
-  const code = [
-    ...(await sourceTexts(join(import.meta.dirname, "images"))),
-    await readFile(join(import.meta.dirname, "feature-images.ts"), "utf8"),
-  ];
+  const code = await imageCode("feature-images.ts");
   return {
     name: `image of ${name}`,
     key: cacheKey(`image-${name}`, [featureImages[name], source.key, deps.architecture, code]),
@@ -151,10 +152,7 @@ async function conformanceImagePart(manifest: Manifest, deps: PlanDeps): Promise
   const names = [conformanceTests, conformanceTools];
   const programs = selectPrograms(manifest.programs, names).filter(({ name }) => names.includes(name));
   const sources = await Promise.all(programs.map((program) => programPart(program, deps)));
-  const code = [
-    ...(await sourceTexts(join(import.meta.dirname, "images"))),
-    await readFile(join(import.meta.dirname, "conformance-image.ts"), "utf8"),
-  ];
+  const code = await imageCode("conformance-image.ts");
   return {
     name: "image of conformance tests",
     key: cacheKey("image-conformance", [sources.map(({ key }) => key), deps.architecture, code]),
@@ -165,6 +163,26 @@ async function conformanceImagePart(manifest: Manifest, deps: PlanDeps): Promise
       return { name: "image of conformance tests", source: "local", ...made };
     },
   };
+}
+
+/** The image of the Pods that the Gateway API's tests start. */
+async function echoImagePart(suite: Program, deps: PlanDeps): Promise<Part> {
+  const source = await programPart(suite, deps);
+  const name = "image of the echo server";
+  return {
+    name,
+    key: cacheKey("image-echo", [source.key, deps.architecture, await imageCode("echo-image.ts")]),
+    async make(context, need) {
+      await need(source);
+      const made = await makeEchoImage(join(deps.cache.path("parts", source.key), "tree"), context);
+      return { name, source: "local", ...made };
+    },
+  };
+}
+
+async function imageCode(file: string): Promise<readonly unknown[]> {
+  const shared = await sourceTexts(join(import.meta.dirname, "images"));
+  return [...shared, await readFile(join(import.meta.dirname, file), "utf8")];
 }
 
 async function typeDefinitionsPart(definitions: TypeDefinitions, deps: PlanDeps): Promise<Part> {

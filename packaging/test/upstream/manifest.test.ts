@@ -48,6 +48,7 @@ describe("packaging/upstream/components.yaml", () => {
     ["packaging/upstream/modules/go", "k8s.io/kubernetes"],
     ["packaging/upstream/modules/go-1.36", "k8s.io/kubernetes"],
     ["packaging/upstream/modules/go-conformance", "k8s.io/kubernetes"],
+    ["packaging/upstream/modules/go-gateway-conformance", "sigs.k8s.io/gateway-api/conformance"],
     ["packaging/upstream/modules/go-containerd", "github.com/containerd/containerd/v2"],
     ["packaging/upstream/modules/go-runc", "github.com/opencontainers/runc"],
     ["packaging/upstream/modules/go-cni", "github.com/containernetworking/plugins"],
@@ -64,6 +65,7 @@ describe("packaging/upstream/components.yaml", () => {
     ["metrics-server", "sigs.k8s.io/metrics-server"],
     ["local-path-provisioner", "github.com/rancher/local-path-provisioner"],
     ["metallb", "go.universe.tf/metallb"],
+    ["cert-manager", "github.com/cert-manager/cert-manager"],
     ["traefik", "github.com/traefik/traefik/v3"],
   ])("has the same version of %s as its go.mod", async (name, module) => {
     const { programs } = await readManifest(file);
