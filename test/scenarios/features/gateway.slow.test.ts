@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { supportedFeatures } from "../../../packages/k8sd/src/subsystems/features/gateway/accept-classes.ts";
 import { bootstrap, kubectl } from "../../expect-node.ts";
@@ -100,6 +101,18 @@ describe.skipIf(reason !== undefined)("the gateway alone, on the node's address"
       host,
       "default/rival: its routes for all hosts on port 8080 collide with those of the Gateway default/http",
     );
+  });
+
+  test("reports a Gateway as programmed only while it has an address", async () => {
+    const programmed = () => fieldOf(host, "gateway", "http", '.status.conditions[?(@.type=="Programmed")].reason');
+    await host.run("k8s", "set", "load-balancer.node-addresses=false");
+    await expect.poll(programmed, soon).toBe("AddressNotAssigned");
+    // Traefik does not keep writing its own opinion.
+    const version = () => fieldOf(host, "gateway", "http", ".metadata.resourceVersion");
+    const isSteady = async () => (await version()) === (await delay(5_000).then(version));
+    await expect.poll(isSteady, { timeout: 30_000 }).toBe(true);
+    await host.run("k8s", "set", "load-balancer.node-addresses=true");
+    await expect.poll(programmed, soon).toBe("Programmed");
   });
 
   test("publishes no Ingress on a Gateway's port", async () => {

@@ -25,6 +25,7 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
   const stack = new AsyncDisposableStack();
   let host: Host;
   let client: Host;
+  let acmeRoot: string;
 
   beforeAll(async () => {
     const network = stack.use(await createNetwork());
@@ -32,7 +33,7 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
     host = stack.use(await createNode({ staged: await stagedForTests({ images }), network }));
     client = stack.use(await createHost({ network, name: "client", systemd: false }));
     await startNameServer(host, host.address);
-    await client.writeFile("/etc/hosts", `127.0.0.1 localhost\n${host.address} shop.example\n`);
+    await client.writeFile("/etc/hosts", `127.0.0.1 localhost\n${host.address} shop.example locked.test shim.test\n`);
   });
   afterAll(() => stack.disposeAsync());
 
@@ -65,7 +66,8 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
     await typeOnNode(
       `sudo k8s kubectl patch ingress shop --patch='{"spec": {"tls": [{"hosts": ["shop.example"], "secretName": "shop-tls"}]}}'`,
     );
-    const verified = () => client.tryRun(["curl", "-fsS", "--cacert", acme.rootFile, "https://shop.example"]);
+    acmeRoot = acme.rootFile;
+    const verified = () => client.tryRun(["curl", "-fsS", "--cacert", acmeRoot, "https://shop.example"]);
     await expect.poll(verified, { ...soon, timeout: 300_000 }).toMatchObject({ exitCode: 0 });
     expect(await get("http://shop.example/a?b", "--include")).toMatch(
       /^308 .*Location: https:\/\/shop\.example\/a\?b\r/s,
@@ -74,6 +76,21 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
     const serial = async () => (await client.run("sh", "-c", connect)).stdout;
     await expect.poll(serial, { ...soon, interval: 5_000 }).not.toBe(await serial());
     expect(await verified()).toMatchObject({ exitCode: 0 });
+  });
+
+  test("gets a certificate behind a password and a forced redirect, and from its own issuer annotation", async () => {
+    const secure = (name: string, annotations: Record<string, string>) =>
+      site(name, annotations, { ingressClassName: "nginx", tls: [{ hosts: [`${name}.test`], secretName: name }] });
+    await create(
+      host,
+      secure("locked", { ...password, [nginx("force-ssl-redirect")]: "true" }),
+      secure("shim", { "cert-manager.io/cluster-issuer": "ck-acme" }),
+    );
+    for (const name of ["locked", "shim"]) {
+      const handshake = () => client.tryRun(["curl", "-sS", "--cacert", acmeRoot, `https://${name}.test`]);
+      await expect.poll(handshake, { ...soon, message: name }).toMatchObject({ exitCode: 0 });
+    }
+    await kubectl(host, "delete", "ingress", "locked", "shim");
     await host.run("k8s", "set", "ingress.acme-email=");
     await leavesNothing(host, "cert-manager");
     expect(await kubectl(host, "get", "secret", "shop-tls", "-o", "name")).toContain("shop-tls");
@@ -139,6 +156,33 @@ describe.skipIf(reason !== undefined)("a website on one node", () => {
 
     await create(host, site("moved", {}, { ingressClassName: "cilium" }));
     await isServed("moved");
+  });
+
+  test("rewrites several paths, and serves wildcards and hosts whose certificate is missing", async () => {
+    const rewritten = site("rewrite", { [nginx("rewrite-target")]: "/$2" }).spec.rules.map(({ host: name, http }) => ({
+      host: name,
+      http: {
+        paths: ["a", "b"].map((each) => ({
+          ...http.paths[0],
+          path: `/${each}(/|$)(.*)`,
+          pathType: each === "a" ? "ImplementationSpecific" : "Prefix",
+        })),
+      },
+    }));
+    await create(
+      host,
+      site("rewrite", { [nginx("rewrite-target")]: "/$2" }, { rules: rewritten }),
+      site("moved-on", { [nginx("rewrite-target")]: "https://new.test/" }, { rules: [{ host: "moved-on.test" }] }),
+      site("wild", {}, { rules: site("*.wild").spec.rules }),
+      site("no-name", {}, { tls: [{ hosts: ["no-name.test"] }] }),
+      site("missing", {}, { ingressClassName: "nginx", tls: [{ hosts: ["missing.test"], secretName: "missing" }] }),
+    );
+    const pages = ["http://rewrite.test/a", "http://rewrite.test/b", "http://one.wild.test"];
+    for (const url of [...pages, "https://no-name.test", "https://missing.test"]) {
+      await expect.poll(() => get(url + page), { ...soon, message: url }).toMatch(/^200 /);
+    }
+    await hasNote(host, "default/missing: its Secret missing does not exist, so HTTPS uses the default certificate");
+    await hasNote(host, "default/moved-on: is not served: it has no path");
   });
 
   test("runs Traefik's Middleware, and names a missing one", async () => {

@@ -1,4 +1,3 @@
-import { defined } from "../config/defaults.ts";
 import type { KubeClient } from "./kube-client.ts";
 import { type Event, events, type ObjectMeta } from "./resources.ts";
 
@@ -13,7 +12,7 @@ export async function warnAbout(
   const at = new Date(now).toISOString().replace(/\.\d+Z$/, "Z");
   const event: Event = {
     metadata: { namespace: namespace ?? "default", name: `${name.slice(0, maxName)}.${now.toString(16)}` },
-    involvedObject: { apiVersion, kind, name, ...defined({ namespace, uid }) },
+    involvedObject: { apiVersion, kind, name, ...(namespace && { namespace }), ...(uid && { uid }) },
     type: "Warning",
     reason,
     message: message.slice(0, maxMessage),

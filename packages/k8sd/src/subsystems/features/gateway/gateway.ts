@@ -7,6 +7,7 @@ import { rolloutProblem } from "../common/rollout.ts";
 import { addressWatch, type Reach, readReach } from "../traefik/address.ts";
 import { controllers, gatewayClass, traefikRef } from "../traefik/names.ts";
 import { acceptClasses, isAccepted } from "./accept-classes.ts";
+import { awaitAddress } from "./await-address.ts";
 import { findCollisions, readRoutes } from "./collisions.ts";
 import { gatewayNotes } from "./notes.ts";
 import { refuseOlderTypes } from "./older-types.ts";
@@ -34,12 +35,12 @@ export const gateway: Feature<GatewayFacts> = {
   refuseCrds: refuseOlderTypes,
   typeDefinitions: () => ["gateway-api.json"],
   objects: ({ config, classes, reach }) => {
-    const names = new Set([gatewayClass, ...classes.map(({ metadata }) => metadata?.name ?? "")]);
+    if (!config.gateway["all-listeners"]) return [classForGateways];
+    const names = [...new Set([gatewayClass, ...classes.map(({ metadata }) => metadata?.name ?? "")])];
     return [
       classForGateways,
-      ...(config.gateway["all-listeners"]
-        ? refuseGateways([...names], reach?.addresses ?? [], config.ingress.enabled)
-        : []),
+      ...refuseGateways(names, reach?.addresses ?? [], config.ingress.enabled),
+      ...awaitAddress(names),
     ];
   },
   adjust: ({ classes, reach }, kube, signal) =>

@@ -31,6 +31,7 @@ export function ingressNotes(facts: IngressFacts): readonly Note[] {
         ? classFindings(each, facts)
         : [
             ...annotationFindings(each, provider, facts),
+            ...pathFindings(each),
             ...backendsOf(ingress, facts.services).flatMap((backend) => backendFindings(backend, each, facts)),
             ...referenceFindings(each, facts),
           ];
@@ -77,6 +78,12 @@ function annotationFindings(
   else if (others.length > 0)
     findings.push(["AnnotationIgnored", `its class ignores ${others.join(", ")}. ${remedy(others)}`]);
   return findings;
+}
+
+/** ingress-nginx redirects such a host by its annotations. */
+function pathFindings({ ingress: { spec } }: ClassifiedIngress): readonly Finding[] {
+  if (spec?.defaultBackend !== undefined || spec?.rules?.some(({ http }) => http !== undefined)) return [];
+  return [["NoPath", "is not served: it has no path. Add the path / with any Service, also for a redirect."]];
 }
 
 function backendFindings(

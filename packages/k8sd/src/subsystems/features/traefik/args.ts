@@ -96,6 +96,8 @@ const nginxArgs = provider(
   "httpsentrypoint=websecure",
   // With one, any user could publish addresses of the cluster.
   "disablesvcexternalname=true",
+  // Otherwise, a Prefix with a regular expression or an unusual character silently removes its whole Ingress.
+  "strictvalidatepathtype=false",
   `publishservice=${published}`,
 );
 
