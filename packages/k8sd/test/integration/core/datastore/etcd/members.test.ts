@@ -64,7 +64,8 @@ describe.skipIf(etcdProgram === undefined)("joining etcd", () => {
       cluster.join("n3", { onProgress: third.onProgress }),
     ]);
     expect(voters(await list())).toEqual(["n1", "n2", "n3"]);
-    expect([...second.heard, ...third.heard]).toContainEqual(expect.stringMatching(/joining/));
+    // The later one sees the other's learner, unless etcd holds up its request until that one votes.
+    expect([...second.heard, ...third.heard]).toContainEqual(expect.stringMatching(/joining|cannot add a member/));
   });
 
   test("resumes a killed learner, and replaces the membership of one that lost its data", async () => {
