@@ -37,7 +37,9 @@ const priority = 1_000_000;
 /** Redirects the hosts under `tls`. The provider for ingress-nginx does that itself for its classes. */
 export function redirectObjects(classes: Classes, config: ResolvedClusterConfig): readonly Manifest[] {
   if (!config.ingress["https-redirect"]) return [];
-  const served = classes.classified.filter(({ provider }) => provider === "traefik").map(({ ingress }) => ingress);
+  const served = classes.classified.flatMap(({ ingress, provider }) =>
+    provider === "traefik" && !isChallenge(ingress) ? ingress : [],
+  );
   const plain = new Set(served.filter((ingress) => choiceOf(ingress) === false).flatMap(hostsOf));
   const hosts = [...new Set(served.flatMap(redirectedHosts))].filter((host) => !plain.has(host)).sort();
   if (hosts.length === 0) return [];
@@ -48,6 +50,11 @@ export function redirectObjects(classes: Classes, config: ResolvedClusterConfig)
     '!PathPrefix("/.well-known/acme-challenge/")',
   ].join(" && ");
   return [template, ingressRoute(name, ["web"], [{ match, priority, ...nowhere(middleware) }], classes)];
+}
+
+/** cert-manager's Ingress asks for plain HTTP, but only for a path that is never redirected. */
+function isChallenge({ metadata }: Ingress): boolean {
+  return metadata?.labels?.["acme.cert-manager.io/http01-solver"] === "true";
 }
 
 export function hostsOf({ spec }: Ingress): readonly string[] {

@@ -142,6 +142,15 @@ describe("the redirect to HTTPS", () => {
     expect(await match(inClass("cilium"))).toBeUndefined();
   });
 
+  test("continues while cert-manager renews the host's certificate", async () => {
+    const { metadata, ...solver } = inClass("cilium", { "traefik.ingress.kubernetes.io/router.entrypoints": "web" });
+    const labels = { "acme.cert-manager.io/http01-solver": "true" };
+    const { rules } = await plan(inClass("cilium", {}, tls), {
+      "ingresses/solver": { ...solver, metadata: { ...metadata, name: "solver", labels } },
+    });
+    expect(rules("ck-https-redirect")[0]?.match).toContain("shop.test");
+  });
+
   test("follows the annotations", async () => {
     expect(await match(inClass("cilium", { [nginx("ssl-redirect")]: "false" }, tls))).toBeUndefined();
     expect(await match(inClass("cilium", { "ingress.cilium.io/force-https": "enabled" }))).toContain("shop.test");
