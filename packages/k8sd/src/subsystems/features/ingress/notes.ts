@@ -1,4 +1,5 @@
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
+import type { IngressClass } from "../../../core/kube/resources.ts";
 import { keyOf } from "../common/list-all.ts";
 import { type Note, notesAbout } from "../common/notes.ts";
 import { ingressClass, isOfOtherTraefik } from "../traefik/names.ts";
@@ -45,14 +46,18 @@ function classFindings({ className }: ClassifiedIngress, { config, otherClasses 
   const rename = `set spec.ingressClassName to ${ingressClass}`;
   if (className === undefined) {
     // Another controller may serve Ingresses without a class.
-    if (otherClasses.length > 0) return [];
+    if (otherClasses.some(hasOtherController)) return [];
     return [["NoClass", `is not served: it has no class. Run 'k8s set ingress.default-class=true', or ${rename}.`]];
   }
   const found = otherClasses.find(({ metadata }) => metadata?.name === className);
-  if (found !== undefined && (isOfOtherTraefik(found) || !found.spec?.controller?.startsWith("traefik.io/"))) return [];
+  if (found !== undefined && hasOtherController(found)) return [];
   const isKnown = found !== undefined || ["nginx", "public", "traefik"].includes(className);
   const remedy = isKnown && !config.ingress.compatibility ? `${switchOn}, or ${rename}` : `Install one, or ${rename}`;
   return [["UnknownClass", `is not served: no controller has the class ${className}. ${remedy}.`]];
+}
+
+function hasOtherController(found: IngressClass): boolean {
+  return isOfOtherTraefik(found) || !found.spec?.controller?.startsWith("traefik.io/");
 }
 
 function annotationFindings(
