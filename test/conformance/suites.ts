@@ -23,7 +23,7 @@ const policies: Suite = {
   features: ["dns"],
   // Test hosts share the machine's kernel, which need not have SCTP.
   run: (cluster, focus, logs) =>
-    runKubernetesTests(cluster, ["--focus-file=network/netpol/", "--skip=SCTP", ...focused(focus)], logs),
+    runKubernetesTests(cluster, ["--focus-file=network/netpol/", "--skip=SCTPConnectivity", ...focused(focus)], logs),
 };
 
 /** Each suite gets its own cluster. */
