@@ -113,6 +113,6 @@ describe.skipIf(reason !== undefined)("the cluster's DNS", () => {
     // kubelet waits up to two minutes before it tries again what failed without the API server.
     await expect.poll(status, { timeout: 300_000, interval: 1_000 }).toBe(`enabled at ${serverAddress}`);
     await expect.poll(() => lookup("kubernetes.default.svc.cluster.local"), soon).toContain("10.152.183.1\n");
-    expect(await made()).toHaveLength(6);
+    expect(await made()).toHaveLength(7);
   });
 });
