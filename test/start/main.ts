@@ -1,3 +1,5 @@
+import type { RunResult } from "../hosts/exec.ts";
+import { until } from "../hosts/until.ts";
 import { parseArgs } from "node:util";
 import { hostsUnavailable } from "../hosts/available.ts";
 import { findHost } from "../hosts/host.ts";
@@ -48,10 +50,18 @@ async function start(): Promise<void> {
     host.tryRun(["k8s", "status", "--wait-ready", "--timeout", "120s"], { timeoutMs: 130_000 }).then(succeed),
   );
   if (kubernetes) await phase("Run a Pod and fetch its page through the ingress", () => runPageJob(host));
-  const status = await host.run("k8s", "status");
+  const status = await phase("Wait for the features", () => settledStatus(host));
   console.log(`\n${status.stdout}${status.stderr}`);
   console.log(usage(host));
   console.error(`== Done in ${((performance.now() - began) / 1000).toFixed(1)} s`);
+}
+
+/** Features start after the node is ready. One that fails stays in the status, with its reason. */
+async function settledStatus(host: Host): Promise<RunResult> {
+  const read = (): Promise<RunResult> => host.run("k8s", "status");
+  const isSettled = async (): Promise<boolean> => !(await read()).stdout.includes("not ready");
+  await until(isSettled, { what: "the features", timeoutMs: 60_000, everyMs: 1_000 }).catch(() => undefined);
+  return read();
 }
 
 async function reuseOrCreate(staged: Awaited<ReturnType<typeof stage>>): Promise<Host> {
