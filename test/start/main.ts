@@ -1,9 +1,9 @@
-import type { RunResult } from "../hosts/exec.ts";
-import { until } from "../hosts/until.ts";
 import { parseArgs } from "node:util";
 import { hostsUnavailable } from "../hosts/available.ts";
+import type { RunResult } from "../hosts/exec.ts";
 import { findHost } from "../hosts/host.ts";
 import type { Host } from "../hosts/types.ts";
+import { until } from "../hosts/until.ts";
 import { createNode, daemonFlagsFile } from "../node.ts";
 import { phase } from "../run/phase.ts";
 import { stage } from "../stage.ts";

@@ -25,4 +25,6 @@ const additions = {
   questions: ["images"],
   fill,
 };
-await makeClusters({ kubernetes: () => kubernetes(additions), ingress, loopback, etcd, postgres, bootstrapping }, ["known"]);
+await makeClusters({ kubernetes: () => kubernetes(additions), ingress, loopback, etcd, postgres, bootstrapping }, [
+  "known",
+]);

@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { copyFile, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { siteObjects, visitSites } from "../sites.ts";
 import {
   createFaultPoints,
   createNode,
@@ -30,7 +31,6 @@ import {
 } from "./content.mts";
 import { prolongCertificates } from "./long-lived.mts";
 import { identityOf, operationsOf, type Row } from "./rows.mts";
-import { siteObjects, visitSites } from "../sites.ts";
 
 const run = promisify(execFile);
 const state = `${common}/var/lib/k8sd/state`;

@@ -37,6 +37,17 @@ describe("a problem", () => {
     return problemsWith({ status: fact(ready ? { ...status, ready } : status) });
   };
 
+  test("is each note about an object that is not served", () => {
+    const messages = ["its Service web does not exist.", "its Secret tls does not exist."];
+    const notes = messages.map((message) => ({
+      ...condition("Ingress default/shop", message),
+      harmless: true as const,
+    }));
+    expect(withConditions(true, ...notes)).toEqual(
+      messages.map((message) => ({ state: "warning", subject: "Ingress default/shop", message })),
+    );
+  });
+
   test("is a condition, the most serious first, with a command", () => {
     const problems = withConditions(
       false,
