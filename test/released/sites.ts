@@ -28,7 +28,7 @@ const object = (apiVersion: string, kind: string, name: string, spec: object, an
   spec,
 });
 
-/** Ingresses of all kinds and a Gateway, which lead to the Service `web`. */
+/** @public The scripts in `make` create these Ingresses of all kinds and a Gateway, which lead to the Service `web`. */
 export const siteObjects: readonly object[] = [
   object("networking.k8s.io/v1", "IngressClass", "own", { controller: "traefik.io/ingress-controller" }),
   ...Object.entries(ingresses).map(([name, [annotations, spec]]) => {
