@@ -1,9 +1,10 @@
-import { mkdir, readdir, readFile, readlink, stat, writeFile } from "node:fs/promises";
+import { readdir, readFile, readlink, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { type MadeImage, webFiles } from "./images/make-images.ts";
+import { webFiles } from "./images/make-images.ts";
 import { makeImage } from "./images/oci.ts";
 import type { TarEntry } from "./images/tar.ts";
+import { type MadeImage, writeImage } from "./images/write-image.ts";
 import type { RunCommand } from "./run-command.ts";
 import { goEnvironment } from "./sources/go-build.ts";
 import type { Obtained, SourceContext } from "./sources/source.ts";
@@ -62,11 +63,8 @@ export async function makeConformanceImage(
     entrypoint: ["/agnhost"],
     command: ["pause"],
   });
-  const archive = join("images", "conformance.tar");
-  await mkdir(join(context.tree, "images"), { recursive: true });
-  await writeFile(join(context.tree, archive), image.archive);
   const detail = `${alsoNamed.length + 1} names`;
-  return { version: "1", detail, images: [{ name, archive, digest: image.digest }] };
+  return { version: "1", detail, images: [await writeImage(context.tree, "conformance.tar", name, image)] };
 }
 
 /** The programs and libraries of Debian packages, all programs in /bin, and busybox for the commands that they do not have. */

@@ -1,7 +1,7 @@
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { MadeImage } from "./images/make-images.ts";
 import { makeImage } from "./images/oci.ts";
+import { type MadeImage, writeImage } from "./images/write-image.ts";
 import type { Obtained, SourceContext } from "./sources/source.ts";
 
 /** The entry in packaging/upstream/components.yaml. */
@@ -31,8 +31,5 @@ export async function makeEchoImage(
     files: [{ kind: "file", path: "echo-basic", mode: 0o755, content }],
     entrypoint: ["/echo-basic"],
   });
-  const archive = join("images", "echo.tar");
-  await mkdir(join(context.tree, "images"), { recursive: true });
-  await writeFile(join(context.tree, archive), image.archive);
-  return { version: "1", detail: name, images: [{ name, archive, digest: image.digest }] };
+  return { version: "1", detail: name, images: [await writeImage(context.tree, "echo.tar", name, image)] };
 }

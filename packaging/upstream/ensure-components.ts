@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { FeatureImage } from "@k8sd/k8sd/core/components/feature-images.ts";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { type Cache, cacheDirectory, cacheKey, createCache, linkTree } from "./cache.ts";
-import type { MadeImage } from "./images/make-images.ts";
+import type { MadeImage } from "./images/write-image.ts";
 import { readManifest } from "./manifest.ts";
 import { type ObtainedProgram, type Part, type PartRecord, planParts, typeDefinitionsName } from "./parts.ts";
 import { createPrograms } from "./programs.ts";

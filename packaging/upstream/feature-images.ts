@@ -1,9 +1,10 @@
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type FeatureImage, featureImages, imageVersion } from "@k8sd/k8sd/core/components/feature-images.ts";
-import { type MadeImage, webFiles } from "./images/make-images.ts";
+import { webFiles } from "./images/make-images.ts";
 import { makeImage } from "./images/oci.ts";
 import type { TarEntry } from "./images/tar.ts";
+import { type MadeImage, writeImage } from "./images/write-image.ts";
 import type { RunCommand } from "./run-command.ts";
 import type { Obtained, SourceContext } from "./sources/source.ts";
 
@@ -67,13 +68,10 @@ export async function makeFeatureImage(
     user,
     entrypoint: [`/${path}`],
   });
-  const archive = join("images", `${name}.tar`);
-  await mkdir(join(context.tree, "images"), { recursive: true });
-  await writeFile(join(context.tree, archive), image.archive);
   return {
     version: imageVersion(name),
     detail: featureImages[name],
-    images: [{ name: featureImages[name], archive, digest: image.digest }],
+    images: [await writeImage(context.tree, `${name}.tar`, featureImages[name], image)],
   };
 }
 

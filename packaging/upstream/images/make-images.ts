@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import type { RunCommand } from "../run-command.ts";
@@ -6,18 +6,13 @@ import type { Obtained, SourceContext } from "../sources/source.ts";
 import { pauseImage, webImage } from "./names.ts";
 import { type Image, makeImage } from "./oci.ts";
 import type { TarEntry } from "./tar.ts";
+import { type MadeImage, writeImage } from "./write-image.ts";
 
 const compileDeadlineMs = 120_000;
 const here = import.meta.dirname;
 
 /** The page that the web image serves; `/cgi-bin/hostname` tells which Pod answered. */
 export const testPage = "<!doctype html><title>k8sd</title><p>It works: this page comes from a Pod.</p>\n";
-
-export interface MadeImage {
-  readonly name: string;
-  readonly archive: string;
-  readonly digest: string;
-}
 
 /** Writes `images/*.tar` below the tree: nothing is pulled, all is made of a small program and busybox. */
 export async function makeImages(
@@ -50,13 +45,7 @@ export async function makeImages(
       }),
     ],
   ];
-  const images: MadeImage[] = [];
-  for (const [name, file, image] of made) {
-    const archive = join("images", file);
-    await mkdir(join(context.tree, "images"), { recursive: true });
-    await writeFile(join(context.tree, archive), image.archive);
-    images.push({ name, archive, digest: image.digest });
-  }
+  const images = await Promise.all(made.map(([name, file, image]) => writeImage(context.tree, file, name, image)));
   return { version: "1", detail: `pause by ${pause.compiler}, web of busybox`, images };
 }
 

@@ -1,3 +1,4 @@
+import { timeText } from "@k8sd/lib/time-text.ts";
 import type { KubeClient } from "./kube-client.ts";
 import { type Event, events, type ObjectMeta } from "./resources.ts";
 
@@ -9,7 +10,7 @@ export async function warnAbout(
   { now, signal }: { readonly now: number; readonly signal: AbortSignal },
 ): Promise<void> {
   const { apiVersion, kind, metadata: { name = "", namespace, uid } = {} } = about;
-  const at = new Date(now).toISOString().replace(/\.\d+Z$/, "Z");
+  const at = timeText(now);
   const event: Event = {
     metadata: { namespace: namespace ?? "default", name: `${name.slice(0, maxName)}.${now.toString(16)}` },
     involvedObject: { apiVersion, kind, name, ...(namespace && { namespace }), ...(uid && { uid }) },

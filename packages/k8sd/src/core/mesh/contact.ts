@@ -1,3 +1,4 @@
+import { timeText } from "@k8sd/lib/time-text.ts";
 import type { Liveness } from "./member-table.ts";
 
 /** Whether a member answers, as far as this node knows. `silentSince` is a time for people. */
@@ -21,8 +22,4 @@ export function contactOf(seen: Liveness | undefined, now: number): Contact {
 export function replaceRemedy(name: string, contact: Contact, then: string): string | undefined {
   if (typeof contact === "string") return undefined;
   return `${name} has been silent since ${contact.silentSince}. If its machine is gone or was installed anew, run 'k8s remove-node ${name}' on a control plane, then ${then}.`;
-}
-
-export function timeText(at: number): string {
-  return new Date(at).toISOString().replace(/\.\d+Z$/, "Z");
 }

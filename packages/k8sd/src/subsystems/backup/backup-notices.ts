@@ -1,3 +1,4 @@
+import { timeText } from "@k8sd/lib/time-text.ts";
 import type { Notice } from "../../core/node/notices.ts";
 import type { BackupState } from "./settings.ts";
 
@@ -13,8 +14,6 @@ export interface BackupFacts extends BackupState {
 const graceMs = 3_600_000;
 const recentDays = 7;
 
-const timeOf = (at: number): string => new Date(at).toISOString().replace(/\.\d+Z$/, "Z");
-
 /** Notes that the schedule is behind, or that a cluster without one has no recent snapshot. */
 export function missingBackupNotice(facts: BackupFacts): Notice | undefined {
   const message = facts.schedule === undefined ? withoutSchedule(facts) : behindSchedule(facts);
@@ -27,7 +26,7 @@ function behindSchedule({ schedule, taken = {}, saver, since, now }: BackupFacts
   // After a boot, the overdue snapshot gets its time. A known failure needs none.
   if (now - (error === undefined ? Math.max(dueAt, since) : dueAt) < graceMs) return undefined;
   const last =
-    at === undefined ? "no scheduled snapshot was saved yet" : `the last scheduled snapshot is of ${timeOf(at)}`;
+    at === undefined ? "no scheduled snapshot was saved yet" : `the last scheduled snapshot is of ${timeText(at)}`;
   if (error === undefined) return `${last}. Check that ${saver}, which saves them, is running.`;
   return `${last}, and the latest attempt on ${saver} failed: ${error}. k8sd tries again; see 'k8s snapshot schedule'.`;
 }

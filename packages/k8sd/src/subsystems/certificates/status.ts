@@ -2,6 +2,7 @@ import type { CertificateStatus, CertificatesStatusResponse } from "@k8sd/api-ty
 import { AppError, errorReport } from "@k8sd/lib/app-error.ts";
 import { type MetricSample, prometheusText } from "@k8sd/lib/prometheus.ts";
 import { readTextIfThere } from "@k8sd/lib/read-file.ts";
+import { timeText } from "@k8sd/lib/time-text.ts";
 import { pkiFiles } from "../../core/components/certificates.ts";
 import type { NodeContext } from "../../core/node/context.ts";
 import { certificateFile, type IssuedRow, issuedRows, readUsedPair } from "../../core/node/own-certificates.ts";
@@ -35,7 +36,7 @@ export async function certificatesStatus(
       const pem = secrets[`${name}-crt`];
       if (!pem) return [];
       const { commonName, notBefore, notAfter } = readFacts(pem, `${name}-crt`);
-      const times = { issued: timeOf(notBefore), expires: timeOf(notAfter) };
+      const times = { issued: timeText(notBefore), expires: timeText(notAfter) };
       return [{ name: commonName, ...times, "externally-managed": !secrets[`${name}-key`] }];
     }),
   );
@@ -71,8 +72,8 @@ async function readDatastoreClient({ spec }: LocalNode): Promise<readonly Certif
 function statusOf(name: string, facts: CertificateFacts, external: boolean): CertificateStatus {
   return {
     name,
-    issued: timeOf(facts.notBefore),
-    expires: timeOf(facts.notAfter),
+    issued: timeText(facts.notBefore),
+    expires: timeText(facts.notAfter),
     "certificate-authority": facts.issuerCommonName,
     "externally-managed": external,
   };
@@ -110,6 +111,3 @@ async function reading<T>(what: string, read: () => Promise<T>): Promise<T> {
     throw new AppError("internal", `failed to read ${what}: ${errorReport(error)}`, { cause: error });
   }
 }
-
-/** In Go's form, without milliseconds. */
-const timeOf = (date: Date): string => date.toISOString().replace(/\.\d+Z$/, "Z");

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Condition, Ingress, KubeObject, Manifest } from "../../../core/kube/resources.ts";
 import { keyOf } from "../common/list-all.ts";
 import { isOurs } from "../common/ownership.ts";
-import { hostsOf } from "../ingress/https-redirect.ts";
+import { hostsOf } from "../ingress/rules.ts";
 import { issuerName } from "./issuer.ts";
 
 export interface Certificate extends KubeObject {

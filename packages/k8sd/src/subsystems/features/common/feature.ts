@@ -15,13 +15,13 @@ export interface FeatureFacts {
   readonly otherDefaultClass?: string | undefined;
 }
 
-export type Observation = {
-  readonly notes?: readonly Note[];
-} /** The message is the contract's text: "enabled at 10.152.183.10". */ & (
+type Health =
+  /** The message is the contract's text: "enabled at 10.152.183.10". */
   | { readonly working: true; readonly message: string }
   /** What is missing, and the remedy if there is one. */
-  | { readonly working: false; readonly reason: string }
-);
+  | { readonly working: false; readonly reason: string };
+
+export type Observation = Health & { readonly notes?: readonly Note[] };
 
 /** Objects that a feature depends on. */
 export interface Watch<T extends KubeObject = KubeObject> extends Selectors {

@@ -1,3 +1,4 @@
+import { timeText } from "@k8sd/lib/time-text.ts";
 import type { Patch } from "../common/patch-objects.ts";
 import { type GatewayClass, gatewayClasses } from "./read-gateways.ts";
 
@@ -48,7 +49,7 @@ export function acceptClasses(classes: readonly GatewayClass[], now: number): re
         reason: "Accepted",
         message: "Traefik starts with the first Gateway",
         observedGeneration: object.metadata?.generation,
-        lastTransitionTime: new Date(now).toISOString().replace(/\.\d+Z$/, "Z"),
+        lastTransitionTime: timeText(now),
       };
       const status = { conditions: [accepted], supportedFeatures: supportedFeatures.map((name) => ({ name })) };
       return { resource: gatewayClasses, object, change: { status } };

@@ -3,9 +3,8 @@ import type { Manifest } from "../../../core/kube/resources.ts";
 import { traefikRef, trafficService } from "../traefik/names.ts";
 import { hasAccessControl, isPassthrough, unreadAnnotations } from "./annotations.ts";
 import type { Classes, ClassifiedIngress } from "./classes.ts";
-import { hostsOf } from "./https-redirect.ts";
 import { classField, ingressRoute, nowhere, quoted } from "./ingress-route.ts";
-import { type Rule, rulesOf } from "./rules.ts";
+import { hostsOf, type Rule, rulesOf } from "./rules.ts";
 
 export const guardName = "ck-not-served";
 

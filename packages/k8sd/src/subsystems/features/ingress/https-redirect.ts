@@ -4,6 +4,7 @@ import { nginxProviderClass, traefikRef } from "../traefik/names.ts";
 import { nginxPrefix, traefikPrefix } from "./annotations.ts";
 import { type Classes, classAnnotation } from "./classes.ts";
 import { ingressRoute, nowhere, quoted } from "./ingress-route.ts";
+import { hostsOf } from "./rules.ts";
 
 const { namespace } = traefikRef;
 const name = "ck-https-redirect";
@@ -55,10 +56,6 @@ export function redirectObjects(classes: Classes, config: ResolvedClusterConfig)
 /** cert-manager's Ingress asks for plain HTTP, but only for a path that is never redirected. */
 function isChallenge({ metadata }: Ingress): boolean {
   return metadata?.labels?.["acme.cert-manager.io/http01-solver"] === "true";
-}
-
-export function hostsOf({ spec }: Ingress): readonly string[] {
-  return (spec?.rules ?? []).flatMap(({ host }) => host || []);
 }
 
 function redirectedHosts(ingress: Ingress): readonly string[] {

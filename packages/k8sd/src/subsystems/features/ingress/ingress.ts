@@ -13,8 +13,9 @@ import { traefikRef, withheldLabel } from "../traefik/names.ts";
 import { http2Services, schemePatches } from "./backends.ts";
 import { classChange, classWatches, readClasses } from "./classes.ts";
 import { guardObjects, isWithheld } from "./guard.ts";
-import { hostsOf, redirectObjects } from "./https-redirect.ts";
+import { redirectObjects } from "./https-redirect.ts";
 import { type IngressFacts, ingressNotes } from "./notes.ts";
+import { hostsOf } from "./rules.ts";
 import { labelAtAdmission, needsLabel } from "./withheld-label.ts";
 
 /** Serves Ingresses: HTTP and HTTPS from outside, by host name and path. */

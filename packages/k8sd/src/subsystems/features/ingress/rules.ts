@@ -11,6 +11,10 @@ export interface Rule {
 /** Traefik gives this priority to a default backend, and the length of its rule to every other route. */
 const lowestPriority = -(2 ** 31);
 
+export function hostsOf({ spec }: Ingress): readonly string[] {
+  return (spec?.rules ?? []).flatMap(({ host }) => host || []);
+}
+
 /** The rules that Traefik makes of an Ingress. */
 export function rulesOf({ ingress, provider }: ClassifiedIngress, all: readonly ClassifiedIngress[]): readonly Rule[] {
   const { metadata, spec } = ingress;

@@ -2,6 +2,7 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { normalizeAddress } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Exclusive } from "@k8sd/lib/exclusive.ts";
+import { timeText } from "@k8sd/lib/time-text.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import { lowestFree, podSubnetCount } from "../../../core/ledger/pod-subnets.ts";
 import {
@@ -25,7 +26,7 @@ import {
   withoutHold,
 } from "../../../core/ledger/token-rules.ts";
 import { moved } from "../../../core/ledger/transitions.ts";
-import { type Contact, type ContactOf, replaceRemedy, timeText } from "../../../core/mesh/contact.ts";
+import { type Contact, type ContactOf, replaceRemedy } from "../../../core/mesh/contact.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
 import { releaseReservation } from "./end-unfinished-join.ts";
 import type { JoinTokens } from "./issue-join-token.ts";
