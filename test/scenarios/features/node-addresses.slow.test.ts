@@ -75,7 +75,11 @@ describe.skipIf(reason !== undefined)("Services on the nodes' addresses", () => 
   });
 
   test("give port 80 to the ingress when it is free, on the chosen nodes", async () => {
-    await founder.run("k8s", "set", "ingress.enabled=true", "ingress.node-selector=kubernetes.io/hostname=w1");
+    await founder.run("k8s", "set", "ingress.enabled=true", "ingress.node-selector=kubernetes.io/hostname=typo");
+    await expect
+      .poll(() => featureMessages(founder, "ingress"), soon)
+      .toEqual([expect.stringMatching(/^not ready: no node can run ck-traefik, .*kubernetes\.io\/hostname=typo/)]);
+    await founder.run("k8s", "set", "ingress.node-selector=kubernetes.io/hostname=w1");
     await hasNote(founder, "cilium-ingress: has no address: the Service default/web has port 80/TCP");
     expect((await featureMessages(founder, "ingress"))[0]).toMatch(/^not ready/);
     await kubectl(founder, "patch", "service", "web", "-p", '{"spec":{"type":"ClusterIP"}}');

@@ -29,7 +29,15 @@ export async function rolloutProblem(kube: Reader, ref: WorkloadRef, signal: Abo
   const labels = Object.entries(workload.spec?.selector?.matchLabels ?? {}).map((pair) => pair.join("="));
   const { namespace } = ref;
   const { items } = await kube.list(pods, { namespace, labelSelector: labels.join(","), signal });
-  return items.map(startProblem).find((problem) => problem !== undefined) ?? `${ref.name} is starting`;
+  const problem = items.map(startProblem).find((each) => each !== undefined) ?? placementProblem(ref, workload);
+  return problem ?? `${ref.name} is starting`;
+}
+
+/** A DaemonSet that fits no node has no Pod that could say so. */
+function placementProblem({ name }: WorkloadRef, { metadata, spec, status }: Workload): string | undefined {
+  if (status?.desiredNumberScheduled !== 0 || status.observedGeneration !== metadata?.generation) return undefined;
+  const labels = Object.entries(spec?.template?.spec?.nodeSelector ?? {}).map((pair) => pair.join("="));
+  return `no node can run ${name}, which needs one with the labels ${labels.join(", ")} and without taints that it does not tolerate`;
 }
 
 async function readWorkload(

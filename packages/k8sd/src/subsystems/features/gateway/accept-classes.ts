@@ -33,15 +33,18 @@ export const supportedFeatures: readonly string[] = [
   "TLSRouteModeTerminate",
 ];
 
-export function isAccepted({ metadata, status }: GatewayClass): boolean {
+/** @returns undefined for a class that is accepted */
+export function whyNotAccepted({ metadata, status }: GatewayClass = {}): string | undefined {
   const accepted = status?.conditions?.find(({ type }) => type === "Accepted");
-  return accepted?.status === "True" && accepted.observedGeneration === metadata?.generation;
+  if (accepted !== undefined && accepted.status !== "True") return accepted.message;
+  const isCurrent = accepted !== undefined && accepted.observedGeneration === metadata?.generation;
+  return isCurrent ? undefined : "Traefik has not seen it yet";
 }
 
 /** Accepts classes in place of Traefik, which starts with the first Gateway. Clients wait for the class before they create one. */
 export function acceptClasses(classes: readonly GatewayClass[], now: number): readonly Patch[] {
   return classes
-    .filter((each) => !isAccepted(each))
+    .filter((each) => whyNotAccepted(each) !== undefined)
     .map((object) => {
       const accepted = {
         type: "Accepted",

@@ -6,7 +6,7 @@ import { patchObjects } from "../common/patch-objects.ts";
 import { rolloutProblem } from "../common/rollout.ts";
 import { addressWatch, type Reach, readReach } from "../traefik/address.ts";
 import { controllers, gatewayClass, traefikRef } from "../traefik/names.ts";
-import { acceptClasses, isAccepted } from "./accept-classes.ts";
+import { acceptClasses, whyNotAccepted } from "./accept-classes.ts";
 import { awaitAddress } from "./await-address.ts";
 import { findCollisions, readRoutes } from "./collisions.ts";
 import { gatewayNotes } from "./notes.ts";
@@ -63,9 +63,8 @@ export async function observeGateway(
   const { classes, gateways, reach } = facts;
   const problem = reach === undefined ? undefined : await rolloutProblem(kube, traefikRef, signal);
   if (problem !== undefined) return { working: false, reason: problem };
-  if (!classes.some((each) => each.metadata?.name === gatewayClass && isAccepted(each))) {
-    return { working: false, reason: `the GatewayClass ${gatewayClass} is not accepted yet` };
-  }
+  const why = whyNotAccepted(classes.find(({ metadata }) => metadata?.name === gatewayClass));
+  if (why !== undefined) return { working: false, reason: `the GatewayClass ${gatewayClass} is not accepted: ${why}` };
   if (reach === undefined || gateways.length === 0) return { working: true, message: "enabled" };
   const collisions = gateways.length < 2 ? [] : findCollisions(gateways, await readRoutes(kube, signal));
   const notes = gatewayNotes(facts, reach.addresses, collisions);

@@ -18,6 +18,12 @@ describe("rolloutProblem", () => {
     expect(await rolloutProblem(kube, daemonSet, signal)).toBeUndefined();
   });
 
+  test("names the labels of a DaemonSet that fits no node", async () => {
+    const spec = { template: { spec: { nodeSelector: { ingress: "ture" } } } };
+    const kube = fakeKube({ "daemonsets/web": { spec, status: { desiredNumberScheduled: 0 } } });
+    expect(await rolloutProblem(kube, daemonSet, signal)).toMatch(/^no node can run web, .* labels ingress=ture /);
+  });
+
   test.each([
     ["it does not exist", {}, "Deployment web does not exist yet"],
     ["it has just been created", { "deployments/web": {} }, "web is starting"],

@@ -34,6 +34,17 @@ test("gateway works without Traefik once k8sd has accepted its class", async () 
   expect(await state(accepted(2))).toEqual({ working: true, patches: 0 });
 });
 
+test("gateway says why Traefik refuses its class", async () => {
+  const kube = fakeKube({
+    "gatewayclasses/own": ownClass({ type: "Accepted", status: "False", message: "old types" }),
+  });
+  const facts = await readGateways(newCluster(on), kube, signal);
+  expect(await observeGateway({ ...facts, reach: undefined }, kube, signal)).toEqual({
+    working: false,
+    reason: "the GatewayClass ck-gateway is not accepted: old types",
+  });
+});
+
 test("listeners open the ports that the shared Service can have", async () => {
   const kube = fakeKube({
     "gateways/web": gateway("web", 80, 8080, 22, 9000, 9001, 65_099),

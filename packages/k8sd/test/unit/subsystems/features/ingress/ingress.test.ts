@@ -234,6 +234,11 @@ describe("the status", () => {
     });
   });
 
+  test("is not ready without Traefik", async () => {
+    const { facts } = await plan(inClass("cilium"));
+    expect(await observeIngress(facts, fakeKube({}), signal)).toMatchObject({ working: false });
+  });
+
   test("is not ready without its default certificate", async () => {
     const config = newCluster({ ingress: { enabled: true, "default-tls-secret": "web" } });
     const secret = { "secrets/web": { metadata: { namespace: "kube-system", name: "web" } } };
