@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { expectSameAnswers, type Known, knownOf, releasedFile, releases } from "../../../../../test/released/known.ts";
 import { decodeJoinToken, encodeJoinToken } from "../../../src/core/ledger/join-token.ts";
 import { createNode, joinCluster, membersOf, type TestNode } from "../subsystems/membership/join/nodes.ts";
@@ -13,8 +13,16 @@ describe.for(releases)("a control plane of %s", (release) => {
     node = await createNode("n1", (paths, address) => unpackControlPlane(release, paths, address));
     const text = JSON.stringify(await knownOf(release, "control-plane-loopback"));
     known = JSON.parse(text.replaceAll("127.0.0.1:6400", node.address));
+    // The daemon updates this release's datastore service soon after its start, and writes fail meanwhile.
+    if (release === "e00997b8") await vi.waitFor(isUpdated, { timeout: 60_000 });
   });
   afterAll(() => node?.[Symbol.asyncDispose]());
+
+  async function isUpdated() {
+    const { json } = await node.call("GET", "/1.0/k8sd/operations");
+    const operations = expect.arrayContaining([expect.objectContaining({ kind: "update", state: "done" })]);
+    expect(json).toMatchObject({ metadata: { operations } });
+  }
 
   test("keeps its members, configuration, tokens and operations", async () => {
     const { "/1.0/k8sd/datastore": _otherPort, ...answers } = known.answers;
