@@ -229,7 +229,7 @@ const unlisted = ["config", "local-node-status", "list-images", "helm"];
 const otherPrograms: Readonly<Record<string, string>> = {
   kubectl:
     "Runs `kubectl` with all arguments: `sudo k8s kubectl get pods -A`. On a control plane it has all rights, on a worker those of kubelet.",
-  helm: "Runs the machine's `helm` with all arguments, on a control plane: `sudo k8s helm list -A`.",
+  helm: "Runs the machine's `helm` with all arguments, on a control plane: `sudo k8s helm list -A`. Without root, it uses your kubeconfig on any node.",
 };
 
 /** Names in the help's lists of commands. */

@@ -10,15 +10,21 @@ const install = "Install it with 'sudo snap install helm --classic' or from http
 export function helmCommand(deps: CliDeps): Command {
   const command = passthroughCommand("helm", "Run the machine's helm against this cluster", deps);
   return command.action(async (args: readonly string[]) => {
-    const { node } = await openSession(command, deps, { timeout: 30 * second });
-    if (node.status["cluster-role"] === "worker") {
-      throw new CliError("Error: k8s helm commands are not allowed on worker nodes.\n");
-    }
+    const isRoot = deps.uid() === 0;
+    if (!isRoot) (await import("../session/own-kubeconfig.ts")).requireOwnKubeconfig(deps, args);
+    const env = isRoot ? { KUBECONFIG: await rootKubeconfig(command, deps) } : {};
     const { findProgram } = await import("../terminal/exec-program.ts");
-    const { join } = await import("node:path");
     const file = findProgram(deps, "helm");
     if (file === undefined) throw new CliError(`Error: helm binary not found. ${install}\n`);
-    const KUBECONFIG = deps.env.KUBECONFIG ?? join(deps.root, "etc/kubernetes/admin.conf");
-    deps.exec(file, [file, ...args], { ...deps.env, KUBECONFIG });
+    deps.exec(file, [file, ...args], { ...deps.env, ...env });
   });
+}
+
+async function rootKubeconfig(command: Command, deps: CliDeps): Promise<string> {
+  const { node } = await openSession(command, deps, { timeout: 30 * second });
+  if (node.status["cluster-role"] === "worker") {
+    throw new CliError("Error: k8s helm commands are not allowed on worker nodes.\n");
+  }
+  const { join } = await import("node:path");
+  return deps.env.KUBECONFIG ?? join(deps.root, "etc/kubernetes/admin.conf");
 }

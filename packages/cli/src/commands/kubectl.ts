@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import { requireRoot } from "../session/daemon-session.ts";
 import { CliError } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { passthroughCommand } from "../terminal/usage.ts";
@@ -7,16 +6,20 @@ import { passthroughCommand } from "../terminal/usage.ts";
 export function kubectlCommand(deps: CliDeps): Command {
   return passthroughCommand("kubectl", "Integrated Kubernetes kubectl client", deps).action(
     async (args: readonly string[]) => {
-      requireRoot(deps);
-      const { existsSync } = await import("node:fs");
-      const { join } = await import("node:path");
-      const candidates = ["admin.conf", "kubelet.conf"].map((name) => join(deps.root, "etc/kubernetes", name));
-      const kubeconfig = deps.env.KUBECONFIG ?? candidates.find((path) => existsSync(path));
-      if (kubeconfig === undefined) {
-        throw new CliError(`Error: ${candidates.join(" and ")} do not exist; please set KUBECONFIG.\n`);
-      }
+      const isRoot = deps.uid() === 0;
+      if (!isRoot) (await import("../session/own-kubeconfig.ts")).requireOwnKubeconfig(deps, args);
+      const env = isRoot ? { KUBECONFIG: deps.env.KUBECONFIG ?? (await nodeKubeconfig(deps)) } : {};
       const { execProgram } = await import("../terminal/exec-program.ts");
-      execProgram(deps, "kubectl", args, { KUBECONFIG: kubeconfig, EDITOR: deps.env.EDITOR ?? "nano" });
+      execProgram(deps, "kubectl", args, { ...env, EDITOR: deps.env.EDITOR ?? "nano" });
     },
   );
+}
+
+async function nodeKubeconfig({ root }: CliDeps): Promise<string> {
+  const { existsSync } = await import("node:fs");
+  const { join } = await import("node:path");
+  const candidates = ["admin.conf", "kubelet.conf"].map((name) => join(root, "etc/kubernetes", name));
+  const found = candidates.find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new CliError(`Error: ${candidates.join(" and ")} do not exist; please set KUBECONFIG.\n`);
 }

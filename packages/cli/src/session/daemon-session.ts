@@ -80,9 +80,10 @@ export async function openDaemonSession(
   };
 }
 
+export const needsRoot = "You do not have enough permissions. Please re-run the command with sudo.\n";
+
 export function requireRoot(deps: CliDeps): void {
-  if (deps.uid() !== 0)
-    throw new CliError("You do not have enough permissions. Please re-run the command with sudo.\n");
+  if (deps.uid() !== 0) throw new CliError(needsRoot);
 }
 
 function stateDirectory(command: Command, deps: CliDeps): string {

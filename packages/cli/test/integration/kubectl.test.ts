@@ -1,4 +1,4 @@
-import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -14,6 +14,7 @@ async function aHost(files: readonly string[], code = 0) {
   const script = `#!/bin/sh\nprintf '%s\\n' "$KUBECONFIG" "$EDITOR" "$@"\ncat\nexit ${code}\n`;
   await writeFile(kubectl, script);
   await chmod(kubectl, 0o755);
+  await symlink("kubectl", join(directory, "bin/helm"));
   const env = { SNAP: directory, TEST_ROOT: directory };
   return { directory, env, [Symbol.asyncDispose]: () => rm(directory, { recursive: true, force: true }) };
 }
@@ -65,5 +66,34 @@ describe.concurrent("k8s kubectl", () => {
     const { code, stderr } = await startCli({ args: ["kubectl"], env: { ...host.env, SNAP: "/nonexistent" } }).result;
     expect(code).toBe(1);
     expect(stderr).toContain("cannot run /nonexistent/bin/kubectl");
+  });
+});
+
+describe.concurrent.each(["kubectl", "helm"])("k8s %s without root", (program) => {
+  async function run(host: Awaited<ReturnType<typeof aHost>>, args: readonly string[], env = {}) {
+    const user = { TEST_UID: "1000", HOME: host.directory, EDITOR: "ed" };
+    return startCli({ args: [program, ...args], env: { ...host.env, ...user, ...env } }).result;
+  }
+
+  test("leaves ~/.kube/config to the program, without the daemon", async () => {
+    await using host = await aHost(["admin.conf"]);
+    await mkdir(join(host.directory, ".kube"));
+    await writeFile(join(host.directory, ".kube/config"), "");
+    expect(await run(host, ["get"])).toEqual({ code: 0, stdout: "\ned\nget\n", stderr: "" });
+  });
+
+  test("accepts KUBECONFIG and --kubeconfig", async () => {
+    await using host = await aHost(["admin.conf"]);
+    expect((await run(host, [], { KUBECONFIG: "/a:/b" })).stdout).toBe("/a:/b\ned\n");
+    expect((await run(host, ["--kubeconfig=/a"])).stdout).toBe("\ned\n--kubeconfig=/a\n");
+  });
+
+  test("suggests sudo or a kubeconfig when the user has none", async () => {
+    await using host = await aHost(["admin.conf"]);
+    const { code, stdout, stderr } = await run(host, ["get"], { KUBECONFIG: "" });
+    expect([code, stdout]).toEqual([1, ""]);
+    expect(stderr).toMatch(
+      /^You do not have enough permissions\. Please re-run the command with sudo\.\n.*--user NAME/,
+    );
   });
 });

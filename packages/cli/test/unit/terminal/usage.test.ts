@@ -82,7 +82,6 @@ describe("the command line", () => {
     [["revoke-token", "x"]],
     [["config"]],
     [["local-node-status"]],
-    [["kubectl", "get", "pods"]],
   ])("%j requires root first", async (args) => {
     expect(await run(args, 1000)).toEqual({
       code: 1,
