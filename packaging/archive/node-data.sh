@@ -57,6 +57,7 @@ is_own_file() {
     *.k8s-snapshot | */local.key) false ;;
     node-token | .node-token.tmp | args/.*.tmp | args/conf.d/.*.tmp | args/k8sd.new | layers/001-k8s.yaml) ;;
     args/conf.d/auth-token-webhook.conf | args/conf.d/authorization.yaml | args/conf.d/authorization-webhook.conf) ;;
+    args/conf.d/k8sd-authentication.yaml) ;;
     args/conf.d/kubelet.yaml | args/conf.d/k8s-apiserver-proxy.json) ;;
     # The installation copied these, and users may have changed them since.
     etc/* | images/*) cmp -s "$SNAP/$1" "$common/$1" ;;

@@ -112,6 +112,7 @@ const purposes: Keys<NodeFiles> = {
   args: "[arguments and environment](../troubleshooting.md#arguments-edited-by-hand) of each program",
   confD: "files that arguments refer to",
   authTokenWebhook: "how kube-apiserver asks k8sd about tokens",
+  authenticationConfig: "the OIDC provider of kube-apiserver",
   authorizationConfig: "authorizers of kube-apiserver",
   authorizationWebhook: "how kube-apiserver asks k8sd about removed nodes",
   appliedArgs: "what k8sd wrote into the argument files",

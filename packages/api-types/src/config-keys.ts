@@ -213,6 +213,51 @@ export const configKeys = {
     meaning: "serve `kubectl top` and autoscalers",
   },
 
+  "oidc.issuer": {
+    type: "string",
+    default: "",
+    hidden: true,
+    meaning:
+      "HTTPS URL of the provider with which [users log in](../users.md#log-in-with-oidc); empty switches OIDC off",
+  },
+  "oidc.client-id": {
+    type: "string",
+    default: "",
+    hidden: true,
+    meaning: "ID of the cluster's client at the provider; tokens must have it as their audience",
+  },
+  "oidc.ca": {
+    type: "string",
+    default: "",
+    hidden: true,
+    meaning: "CA certificates in PEM for a provider that the control planes do not trust",
+  },
+  "oidc.username-claim": {
+    type: "string",
+    default: "sub",
+    hidden: true,
+    meaning: "claim with the user's name, such as `email`",
+  },
+  "oidc.username-prefix": {
+    type: "string",
+    default: "oidc:",
+    hidden: true,
+    meaning: "text before each user's name; `-` for none",
+  },
+  "oidc.groups-claim": { type: "string", default: "groups", hidden: true, meaning: "claim with the user's groups" },
+  "oidc.groups-prefix": {
+    type: "string",
+    default: "oidc:",
+    hidden: true,
+    meaning: "text before each group; `-` for none",
+  },
+  "oidc.required-claims": {
+    type: "list",
+    default: [],
+    hidden: true,
+    meaning: "`CLAIM=VALUE` pairs that each token must have",
+  },
+
   "cloud-provider": {
     type: "string",
     stored: "kubelet.cloud-provider",

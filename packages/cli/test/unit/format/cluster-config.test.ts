@@ -56,6 +56,7 @@ gateway:
       ...sections,
       network: { enabled: true, "kube-proxy-enabled": true },
       "metrics-server": {},
+      oidc: {},
     });
   });
 
@@ -100,6 +101,7 @@ test("k8s set prints the changed keys", async () => {
       "local-storage": {},
       gateway: {},
       "metrics-server": {},
+      oidc: {},
       annotations: { a: "-" },
     },
   });

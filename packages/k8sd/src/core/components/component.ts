@@ -29,6 +29,8 @@ export interface NodeSpec {
   };
   readonly securePort: number;
   readonly authorizationMode: string;
+  /** Absent on workers and without a provider. */
+  readonly oidc?: OidcSpec;
   readonly datastore: DatastoreSpec;
   /** The CA keys on this node, with which kube-controller-manager can sign. */
   readonly signing: Signing;
@@ -48,6 +50,18 @@ export interface NodeSpec {
   readonly pauseImage: string;
   /** Read by `inspectMachine`. */
   readonly machine: MachineFacts;
+}
+
+/** The `oidc` keys of the cluster's configuration. */
+export interface OidcSpec {
+  readonly issuer: string;
+  readonly "client-id": string;
+  readonly ca: string;
+  readonly "username-claim": string;
+  readonly "username-prefix": string;
+  readonly "groups-claim": string;
+  readonly "groups-prefix": string;
+  readonly "required-claims": readonly string[];
 }
 
 export interface Signing {

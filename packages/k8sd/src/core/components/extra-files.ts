@@ -11,9 +11,14 @@ const paths = createPaths({ root: "/", snap: "/", snapCommon: "/" });
 const { authTokenWebhook, authorizationConfig, authorizationWebhook, kubeletConfig } = paths;
 /** Files that k8sd itself writes to the same directory. */
 const ours: ReadonlySet<string> = new Set(
-  [authTokenWebhook, authorizationConfig, authorizationWebhook, kubeletConfig, apiserverProxyEndpoints(paths)].map(
-    (path) => basename(path),
-  ),
+  [
+    authTokenWebhook,
+    paths.authenticationConfig,
+    authorizationConfig,
+    authorizationWebhook,
+    kubeletConfig,
+    apiserverProxyEndpoints(paths),
+  ].map((path) => basename(path)),
 );
 
 /** Returns the reason why a user's file cannot have this name. */

@@ -4,6 +4,7 @@ import { isLoopback } from "@k8sd/lib/ip.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import { stringify } from "yaml";
 import { parseKubeconfig } from "../kube/kubeconfig.ts";
+import { authenticationArguments, authenticationConfig, serviceAccountIssuer } from "./authentication.ts";
 import { authorizationArguments } from "./authorization.ts";
 import { cipherSuites, pkiFiles, replacementMarks } from "./certificates.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
@@ -34,7 +35,7 @@ function render(node: NodeSpec) {
       "--advertise-address": address === undefined || isLoopback(address) ? undefined : address,
       "--allow-privileged": "true",
       "--anonymous-auth": "false",
-      "--authentication-token-webhook-config-file": paths.authTokenWebhook,
+      ...authenticationArguments(node),
       ...authorizationArguments(node),
       "--client-ca-file": pki.clientCa.crt,
       "--enable-admission-plugins": "NodeRestriction",
@@ -53,7 +54,7 @@ function render(node: NodeSpec) {
       "--requestheader-group-headers": "X-Remote-Group",
       "--requestheader-username-headers": "X-Remote-User",
       "--secure-port": String(node.securePort),
-      "--service-account-issuer": "https://kubernetes.default.svc",
+      "--service-account-issuer": serviceAccountIssuer,
       "--service-account-key-file": pki.serviceAccountKey,
       "--service-account-signing-key-file": pki.serviceAccountKey,
       "--service-cluster-ip-range": node.network.serviceCidrs.join(","),
@@ -71,7 +72,9 @@ function render(node: NodeSpec) {
         content: webhook(node, "k8s-node-auth-service", "node-webhook"),
         mode: 0o600,
       },
+      authenticationConfig(node),
     ],
+    reloads: [paths.authenticationConfig],
   });
   return {
     service,

@@ -20,6 +20,7 @@ export interface ServiceOptions {
   readonly first?: boolean;
   readonly mounts?: readonly string[];
   readonly files?: readonly TextFileSpec[];
+  readonly reloads?: readonly string[];
   readonly formerPaths?: Readonly<Record<string, string>>;
   readonly includes?: readonly string[];
   readonly credentials?: readonly string[];
@@ -46,6 +47,7 @@ export function componentService(node: NodeSpec, options: ServiceOptions): Servi
     ...(options.first === true ? { cpuWeight: firstWeight } : {}),
     ...(options.mounts === undefined ? {} : { mounts: options.mounts }),
     files: options.files ?? [],
+    ...(options.reloads === undefined ? {} : { reloads: options.reloads }),
     ...(options.formerPaths === undefined ? {} : { formerPaths: options.formerPaths }),
     ...(options.includes === undefined ? {} : { includes: options.includes }),
     ...(options.credentials === undefined ? {} : { credentials: options.credentials }),

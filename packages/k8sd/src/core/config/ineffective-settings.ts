@@ -102,6 +102,12 @@ const dependencies: readonly Dependency[] = [
   },
   // The gateway shares the ingress's proxy.
   { ...disabled("ingress", ["ingress."]), holds: ({ ingress, gateway }) => !ingress.enabled && !gateway.enabled },
+  {
+    keys: ["oidc."],
+    condition: "oidc.issuer is empty",
+    remedy: "Set oidc.issuer to use it.",
+    holds: ({ oidc }) => oidc.issuer === "",
+  },
   disabled("local-storage", ["local-storage."]),
   disabled("metrics-server", [annotation.metricsServerRepository, annotation.metricsServerTag].map(inAnnotations)),
   disabled("network", [inAnnotations(annotation.tunnelPort)]),

@@ -1,5 +1,5 @@
-import { X509Certificate } from "node:crypto";
 import { isIp, parseCidr } from "@k8sd/lib/ip.ts";
+import { caProblems } from "./ca-problems.ts";
 import { type Problem, problem } from "./problems.ts";
 import type { ClusterConfig } from "./types.ts";
 
@@ -35,7 +35,7 @@ export function ingressProblems({ ingress }: Pick<ClusterConfig, "ingress">): re
       "is not an HTTPS URL",
       "Give the URL of the ACME directory.",
     ),
-    ...(!ingress["acme-server-ca"] || isCertificate(ingress["acme-server-ca"]) ? [] : [invalidCa]),
+    ...caProblems("ingress.acme-server-ca", ingress["acme-server-ca"]),
     ...check(
       "trusted-proxies",
       (text) => isIp(text) || parseCidr(text) !== undefined,
@@ -68,21 +68,6 @@ export function ingressProblems({ ingress }: Pick<ClusterConfig, "ingress">): re
       "Remove it. For more ports, add listeners to a Gateway.",
     ),
   ];
-}
-
-/** Does not quote the value, which may be a private key by mistake. */
-const invalidCa = problem(
-  "ingress.acme-server-ca",
-  "ingress.acme-server-ca is not a certificate in PEM",
-  'Give the content of the file, without a key: ingress.acme-server-ca="$(cat ca.crt)".',
-);
-
-function isCertificate(text: string): boolean {
-  try {
-    return new X509Certificate(text).raw.length > 0 && !text.includes("PRIVATE KEY");
-  } catch {
-    return false;
-  }
 }
 
 /** A configuration file would replace all arguments, and the Service and the probes depend on the ports. */

@@ -8,6 +8,7 @@ import { datastoreServers } from "./datastore-servers.ts";
 import { encryptionProblems } from "./encryption.ts";
 import { ingressProblems } from "./ingress.ts";
 import { loadBalancerOverlaps, loadBalancerValues, missingBgpKeys } from "./load-balancer.ts";
+import { oidcProblems } from "./oidc.ts";
 import { nodePrefix } from "./pod-ranges.ts";
 import { type Problem, problem, throwProblems } from "./problems.ts";
 import { deadNodes } from "./remove-dead-after.ts";
@@ -239,6 +240,7 @@ const rules: readonly Rule[] = [
   bgpPeerProblems,
   tunnelPortProblems,
   ingressProblems,
+  oidcProblems,
   encryptionProblems,
 ];
 

@@ -30,7 +30,7 @@ export function nodeDirectories(paths: Paths) {
     confD: {
       path: paths.confD,
       files:
-        /^(auth-token-webhook\.conf|authorization(\.yaml|-webhook\.conf)|kubelet\.yaml|k8s-apiserver-proxy\.json)$/,
+        /^(auth-token-webhook\.conf|authorization(\.yaml|-webhook\.conf)|(kubelet|k8sd-authentication)\.yaml|k8s-apiserver-proxy\.json)$/,
     },
     kubernetes: { path: paths.kubernetes, files: /^(admin|controller|scheduler|proxy|kubelet)\.conf$/ },
     pki: { path: paths.pki, subdirectories: /^etcd$/ },

@@ -77,6 +77,7 @@ export function createPaths(options: PathsOptions) {
     args,
     confD: join(args, "conf.d"),
     authTokenWebhook: join(args, "conf.d/auth-token-webhook.conf"),
+    authenticationConfig: join(args, "conf.d/k8sd-authentication.yaml"),
     authorizationConfig: join(args, "conf.d/authorization.yaml"),
     authorizationWebhook: join(args, "conf.d/authorization-webhook.conf"),
     /** Records which settings k8sd wrote into the files of each service; the others are the user's. */

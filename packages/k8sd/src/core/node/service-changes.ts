@@ -12,6 +12,8 @@ export interface ServiceChange {
     | "start"
     /** Its files change, and it reads them when it starts. */
     | "update"
+    /** Only files change that it reads again while it runs. */
+    | "reload"
     /** Somebody changed its files after it was started. */
     | "restart"
     | "stop";
@@ -41,7 +43,8 @@ export async function findServiceChanges(
       const { paths } = await files.preview(spec, "keep");
       if (!had.has(service)) return [{ service, action: "start", files: paths }];
       const all = service === "kube-apiserver" ? [...paths, ...access] : paths;
-      if (all.length > 0) return [{ service, action: "update", files: all }];
+      const action = all.every((path) => spec.reloads?.includes(path)) ? "reload" : "update";
+      if (all.length > 0) return [{ service, action, files: all }];
       return (await files.isOutdated(spec)) ? [{ service, action: "restart", files: [] }] : [];
     }),
   );

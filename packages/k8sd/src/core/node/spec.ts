@@ -59,6 +59,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): NodeSpec {
     },
     securePort: config.apiserver.port,
     authorizationMode: config.apiserver["authorization-mode"],
+    ...(role === "control-plane" && config.oidc.issuer !== "" ? { oidc: config.oidc } : {}),
     datastore: withServers(record, config),
     signing: record.signing,
     kubelet: {

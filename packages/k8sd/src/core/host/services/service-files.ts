@@ -24,6 +24,8 @@ export interface ServiceFilesSpec {
   readonly args: Readonly<Record<string, string>>;
   readonly env: Readonly<Record<string, string>>;
   readonly files: readonly TextFileSpec[];
+  /** Paths of those `files` that the running service reads again, so that a change needs no restart. */
+  readonly reloads?: readonly string[];
   /** Names of these files in earlier versions, by their present paths. */
   readonly formerPaths?: Readonly<Record<string, string>>;
   /** Directories of other people's files that the service reads as well. */
@@ -80,7 +82,7 @@ export interface ServiceFiles {
   adopt(spec: ServiceFilesSpec): Promise<void>;
   /** True when a file was changed after the service was started. */
   isOutdated(
-    spec: Pick<ServiceFilesSpec, "name" | "files" | "includes" | "credentials" | "restartMarks">,
+    spec: Pick<ServiceFilesSpec, "name" | "files" | "reloads" | "includes" | "credentials" | "restartMarks">,
   ): Promise<boolean>;
   /** Returns the current files, so that a change can be undone with `restore`. */
   save(spec: ServiceFilesSpec): Promise<SavedFiles>;
@@ -233,13 +235,14 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       await writeApplied(spec.name, next);
     },
 
-    isOutdated: async ({ name, files, includes = [], credentials = [], restartMarks = [] }) => {
+    isOutdated: async ({ name, files, reloads = [], includes = [], credentials = [], restartMarks = [] }) => {
       const started = await readTextIfThere(startedPath(name));
       if (started === undefined) return false;
       const included = await Promise.all(
         includes.map(async (directory) => (await namesIn(directory)).map((file) => join(directory, file))),
       );
-      const others = [...files.map(({ path }) => path), ...included.flat(), ...credentials, ...restartMarks];
+      const readOnce = files.map(({ path }) => path).filter((path) => !reloads.includes(path));
+      const others = [...readOnce, ...included.flat(), ...credentials, ...restartMarks];
       const [startedAt = 0, ...changedAt] = await Promise.all([startedPath(name), ...others].map(modifiedAt));
       // A time in the future is from before the clock was set back. A restart would not end it, so it must not cause one.
       const now = Date.now();

@@ -147,7 +147,8 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     };
     // Edits by hand are not part of a refused configuration.
     const byHand = changes.every(({ action }) => action === "restart");
-    if (before.role === "control-plane" && changes.some(({ service }) => ofControlPlane.has(service)))
+    const interrupts = changes.some(({ service, action }) => action !== "reload" && ofControlPlane.has(service));
+    if (before.role === "control-plane" && interrupts)
       return turn.take(
         await datastore(),
         { node: before, changes, version: byHand ? undefined : version },

@@ -64,15 +64,17 @@ export function createUpdateExecutors(deps: UpdateDeps): Executors<UpdateStep, U
           await cleanAfter(service, host, context.signal);
           return;
         }
-        if (context.note === undefined)
-          context.remember(await services.files.save(component.render(after.spec).service));
-        await runComponent(component, after.spec, services, context.signal, { how: "restart", edits: "keep" });
+        const wanted = component.render(after.spec).service;
+        if (context.note === undefined) context.remember(await services.files.save(wanted));
+        if (action === "reload") await services.files.apply(wanted, "keep");
+        else await runComponent(component, after.spec, services, context.signal, { how: "restart", edits: "keep" });
       },
       undo: async ({ args: { service, action } }, context) => {
         if (action === "stop") return services.start(service, context.signal);
         // What somebody changed by hand is not taken back, nor what they correct in the meantime.
         if (context.note === undefined || action === "restart") return;
         await services.files.restore(context.note as SavedFiles);
+        if (action === "reload") return;
         if (action === "start") return services.stop(service, context.signal);
         const { before, after } = context.input;
         // Steps are undone in reverse order, and the service reads the files now.
@@ -119,7 +121,7 @@ function componentOf(node: LocalNode, service: string): ComponentSpec {
 }
 
 /** What k8sd itself works with; the rest is for the services alone. */
-function usedByMember({ spec }: LocalNode): Omit<NodeSpec, "kubelet" | "extraArgs"> {
-  const { kubelet: _kubelet, extraArgs: _args, ...used } = spec;
+function usedByMember({ spec }: LocalNode): Omit<NodeSpec, "kubelet" | "extraArgs" | "oidc"> {
+  const { kubelet: _kubelet, extraArgs: _args, oidc: _oidc, ...used } = spec;
   return used;
 }

@@ -25,6 +25,7 @@ export const updateOperation = operationType<UpdateStep, UpdateInput>("update");
 const verbs: Readonly<Record<ServiceChange["action"], string>> = {
   start: "Start",
   update: "Change the settings of",
+  reload: "Reload the settings of",
   restart: "Restart",
   stop: "Stop",
 };

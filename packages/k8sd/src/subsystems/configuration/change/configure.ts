@@ -10,6 +10,7 @@ import { createRefusedConfig } from "../../../core/ledger/refused-config.ts";
 import type { Connections } from "../../../core/node/connections.ts";
 import { connectExternal } from "../../../core/node/datastore-access.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
+import { changeNode } from "../../../core/node/spec.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
 import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
 import { oncePerRequest } from "../../../core/operations/deferred.ts";
@@ -17,6 +18,7 @@ import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import { startWhenIdle } from "../../../core/operations/start-when-idle.ts";
 import { sealAccess } from "../../../core/secrets/datastore-access.ts";
 import type { Seal } from "../../../core/secrets/seal.ts";
+import { findOidcFault } from "../../auth/check-oidc.ts";
 import { refuseEncryption } from "../../network/refuse-encryption.ts";
 import {
   checkAccess,
@@ -116,7 +118,10 @@ export function createConfigure(
       await checkAccess(servers, access, self.clusterId, signal);
     }
     const differences = configDifferences(withAccess(config, known), withAccess(next, access));
-    return { requested, next, differences, response: warnings.length === 0 ? {} : { warnings: [...warnings] } };
+    const changesOidc = self.kubernetes && differences.some(({ key }) => key.startsWith("oidc."));
+    const login = changesOidc ? await findOidcFault(changeNode(self, { config: next }).spec, signal) : undefined;
+    const all = login === undefined ? [...warnings] : [...warnings, login];
+    return { requested, next, differences, response: all.length === 0 ? {} : { warnings: all } };
   }
 
   async function begin(

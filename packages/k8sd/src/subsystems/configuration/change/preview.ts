@@ -41,11 +41,11 @@ export function createPreview({ self, members, files }: PreviewDeps) {
         return {
           node: before.name,
           files: changes.flatMap((change) => change.files),
-          services: changes.map(({ service }) => service),
+          services: changes.filter(({ action }) => action !== "reload").map(({ service }) => service),
         };
       }),
     );
-    return effects.filter(({ services }) => services.length > 0);
+    return effects.filter(({ files, services }) => files.length + services.length > 0);
   };
 }
 

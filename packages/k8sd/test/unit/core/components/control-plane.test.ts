@@ -15,6 +15,8 @@ const apiserverArguments = {
   "--advertise-address": "10.0.0.1",
   "--allow-privileged": "true",
   "--anonymous-auth": "false",
+  "--authentication-config": "/var/snap/k8s/common/args/conf.d/k8sd-authentication.yaml",
+  "--authentication-token-webhook-cache-ttl": "0s",
   "--authentication-token-webhook-config-file": "/var/snap/k8s/common/args/conf.d/auth-token-webhook.conf",
   "--authorization-config": "/var/snap/k8s/common/args/conf.d/authorization.yaml",
   "--client-ca-file": `${pki}/client-ca.crt`,
@@ -57,6 +59,7 @@ describe("kube-apiserver", () => {
       description: "Kubernetes API server",
       cpuWeight: 500,
       files: rendered.service.files,
+      reloads: [apiserverArguments["--authentication-config"]],
       program: "/snap/k8s/current/bin/kube-apiserver",
       args: apiserverArguments,
       env: { PATH: programPath },
@@ -72,8 +75,9 @@ describe("kube-apiserver", () => {
       [`${confD}/auth-token-webhook.conf`, "k8s-token-auth-service", "webhook"],
       [`${confD}/authorization-webhook.conf`, "k8s-node-auth-service", "node-webhook"],
     ] as const;
-    expect(rendered.service.files.map(({ path, mode }) => [path, mode])).toEqual(asks.map(([path]) => [path, 0o600]));
-    expect(rendered.service.files.map(({ content }) => parse(String(content)))).toEqual(
+    const webhooks = rendered.service.files.filter(({ path }) => path.endsWith(".conf"));
+    expect(webhooks.map(({ path, mode }) => [path, mode])).toEqual(asks.map(([path]) => [path, 0o600]));
+    expect(webhooks.map(({ content }) => parse(String(content)))).toEqual(
       asks.map(([_path, name, endpoint]) => ({
         apiVersion: "v1",
         kind: "Config",

@@ -205,7 +205,7 @@ describe("the user-facing configuration", () => {
   test("has all sections in the contract's order, with an undecided kube-proxy", () => {
     const shown = toUserFacing(clusterConfig.parse({}));
     expect(JSON.stringify(shown)).toBe(
-      '{"network":{"kube-proxy-enabled":null},"dns":{},"ingress":{},"load-balancer":{},"local-storage":{},"gateway":{},"metrics-server":{}}',
+      '{"network":{"kube-proxy-enabled":null},"dns":{},"ingress":{},"load-balancer":{},"local-storage":{},"gateway":{},"metrics-server":{},"oidc":{}}',
     );
   });
 
@@ -234,6 +234,7 @@ describe("the user-facing configuration", () => {
         "local-storage": { enabled: true, "local-path": "/x", "reclaim-policy": "Retain", default: false },
         gateway: { enabled: true },
         "metrics-server": { enabled: false },
+        oidc: { issuer: "https://id.example", "client-id": "k8s" },
         "cloud-provider": "external",
         annotations: { a: "b" },
       },

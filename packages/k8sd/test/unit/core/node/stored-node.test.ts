@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { NodeSpec } from "../../../../src/core/components/component.ts";
+import { emptyClusterConfig } from "../../../../src/core/config/types.ts";
 import type { Host } from "../../../../src/core/host/host.ts";
 import { createPaths } from "../../../../src/core/host/paths.ts";
 import { changeNode, nodeFacts } from "../../../../src/core/node/spec.ts";
@@ -27,7 +28,7 @@ describe("a node that k8sd 0.1 stored", () => {
   test.each(nodes)("runs the same services on the same machine: %s", (_name, stored) => {
     const node = storedNode(stored.view).read(stored);
     expect(node.nodeId).toBe(stored.nodeId);
-    expect(node.config).toEqual(stored.config);
+    expect(node.config).toEqual({ ...emptyClusterConfig(), ...stored.config });
     expect(JSON.parse(JSON.stringify(node.spec))).toMatchObject(stored.view);
   });
 

@@ -192,6 +192,17 @@ describe("run-service", () => {
     expect(await readdir(base)).toEqual(["common", "snap"]);
   });
 
+  test.each([
+    ["--v=2", ["--authentication-config=/c/conf.d/k8sd-authentication.yaml", "--v=2"]],
+    ['--oidc-client-id="a b"', ["--oidc-client-id=a b"]],
+  ])("gives kube-apiserver k8sd's authentication file only without --oidc- arguments: %s", async (line, args) => {
+    const ours = "--authentication-config=/c/conf.d/k8sd-authentication.yaml";
+    await writeFile(join(common, "args/kube-apiserver"), `${ours}\n${line}\n`);
+    const env = { SNAP: snap, SNAP_COMMON: common };
+    const { stdout } = await execa(runService, ["kube-apiserver", join(snap, "bin/svc")], { env });
+    expect(JSON.parse(stdout).args).toEqual(args);
+  });
+
   test("puts the programs of the snap tree first", async () => {
     await mkdir(join(snap, "usr/lib"), { recursive: true });
     const given = await run("", {}, { REAL_PATH: "/real" });

@@ -175,6 +175,16 @@ describe("a configuration change", () => {
     expect(node.notices.all()).toEqual([]);
   });
 
+  test("of OIDC is written without a restart of kube-apiserver, and without a turn", async () => {
+    await using node = await aNode("control-plane");
+    await node.started("kube-apiserver");
+    for (const issuer of ["https://one.example", "https://two.example", ""]) {
+      node.configure({ oidc: { issuer, "client-id": "k8s" } });
+      expect(await node.settle()).toEqual([]);
+      expect(await readFile(node.host.paths.authenticationConfig, "utf8")).toContain(issuer || "jwt: []");
+    }
+  });
+
   test("in an argument file restarts the service once, is kept and is reported", async () => {
     await using worker = await aWorker();
     await worker.started("kubelet");

@@ -1,0 +1,82 @@
+import { join } from "node:path";
+import { getCACertificates } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
+import { errorCode, errorText } from "@k8sd/lib/app-error.ts";
+import { readEditedText } from "@k8sd/lib/read-file.ts";
+import type { NodeSpec, OidcSpec } from "../../core/components/component.ts";
+import { probe } from "../../core/components/probe.ts";
+import { parseEnv } from "../../core/host/services/env-file.ts";
+import { readArgs } from "../../core/host/services/read-args.ts";
+import type { Notices } from "../../core/node/notices.ts";
+import type { Controller } from "../../core/operations/controller.ts";
+
+type Checked = Pick<NodeSpec, "oidc" | "paths" | "name">;
+
+/** Reads only memory, except after a change and during a fault. */
+const lookMs = 10_000;
+
+/** Notes in the status why OIDC does not work, which kube-apiserver only logs. A working provider is not asked again. */
+export function checkOidc(spec: () => Checked, notices: Pick<Notices, "set">): Controller {
+  let working: OidcSpec | undefined;
+  return {
+    name: "check-oidc",
+    reconcile: async (signal) => {
+      const node = spec();
+      if (working !== undefined && isDeepStrictEqual(node.oidc, working)) return lookMs;
+      const message = await findOidcFault(node, signal);
+      notices.set("OidcUsable", message === undefined ? undefined : { reason: "NoLogin", message, harmless: true });
+      working = message === undefined ? node.oidc : undefined;
+      return lookMs;
+    },
+  };
+}
+
+/** Explains why this node's kube-apiserver cannot use the OIDC keys. */
+export async function findOidcFault({ oidc, paths, name }: Checked, signal: AbortSignal): Promise<string | undefined> {
+  if (oidc === undefined) return undefined;
+  const [theirs] =
+    [...(await readArgs(paths, "kube-apiserver"))].find(
+      ([flag, value]) =>
+        flag.startsWith("--oidc-") || (flag === "--authentication-config" && value !== paths.authenticationConfig),
+    ) ?? [];
+  if (theirs !== undefined) {
+    return `The oidc keys have no effect on ${name}, because kube-apiserver has your own ${theirs}. Remove that argument.`;
+  }
+  // k8sd would take another way to the provider than kube-apiserver.
+  if (await usesProxy(paths.args)) return undefined;
+  const fault = await askProvider(oidc, signal);
+  return fault && `OIDC does not work on ${name}: ${fault} kube-apiserver keeps its previous provider meanwhile.`;
+}
+
+async function usesProxy(args: string): Promise<boolean> {
+  const texts = await Promise.all(["snap-env", "kube-apiserver-env"].map((file) => readEditedText(join(args, file))));
+  return [...parseEnv(texts.join("\n")).keys()].some((variable) => variable.toLowerCase() === "https_proxy");
+}
+
+/** Reads the discovery document, as kube-apiserver does. @returns the fault and its remedy */
+async function askProvider({ issuer, ca }: OidcSpec, signal: AbortSignal): Promise<string | undefined> {
+  const url = `${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`;
+  try {
+    const { status, body } = await probe({ url, signal, tls: { ca: ca || getCACertificates("system").join("\n") } });
+    // kube-apiserver follows redirects.
+    if (status >= 300 && status < 400) return undefined;
+    const named = status === 200 ? issuerIn(body) : undefined;
+    if (named === undefined) return `${url} responds with ${status} and no discovery document. Check oidc.issuer.`;
+    if (named === issuer) return undefined;
+    return `the provider's issuer is ${JSON.stringify(named.slice(0, 300))}. Set oidc.issuer to exactly that.`;
+  } catch (error) {
+    signal.throwIfAborted();
+    const isUntrusted = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)/.test(String(errorCode(error)));
+    const remedy = isUntrusted ? "Set oidc.ca to the provider's CA." : "Check oidc.issuer and the provider.";
+    return `cannot read ${url}: ${errorText(error)}. ${remedy}`;
+  }
+}
+
+function issuerIn(body: string): string | undefined {
+  try {
+    const { issuer } = JSON.parse(body) as { readonly issuer?: unknown };
+    return typeof issuer === "string" ? issuer : undefined;
+  } catch {
+    return undefined;
+  }
+}
