@@ -8,6 +8,8 @@ export const invitationRequest = z.strictObject({
   ttl: nanoseconds.default(0),
   /** Where this node accepts the token. */
   port: z.int().min(1).max(65_535).default(25_000),
+  /** True for a token with which no control plane can join. */
+  "workers-only": z.boolean().optional(),
 });
 export type InvitationRequest = z.infer<typeof invitationRequest>;
 

@@ -14,6 +14,7 @@ interface Options extends CommonOptions {
   readonly tokenTtl: number;
   readonly format: (typeof formats)[number];
   readonly port: number;
+  readonly worker?: boolean;
   readonly revoke?: boolean;
 }
 
@@ -34,27 +35,35 @@ export function addNodeCommand(deps: CliDeps): Command {
     )
     .addOption(new Option("--format <format>", "set the output format").choices(formats).default("pretty"));
   countFlag(command, "--port", "the port that is open while the token is valid", 25_000);
+  command.option("--worker", "let only workers join with this token");
   command.option("--revoke", "make all tokens of this command invalid, and close their port");
   timeoutFlag(command, "1m30s");
-  return command.action(async ({ token = "", tokenTtl, format, port, revoke = false, ...options }: Options) => {
-    const { client, signal } = await openSession(command, deps, options);
-    if (revoke) {
-      await client.call("revokeInvitations", { signal }).catch(failing("Could not revoke the tokens."));
-      deps.print("All tokens of 'k8s add-node' on this node are invalid, and their port is closed.\n");
-      return;
-    }
-    const body: InvitationRequest = { token, ttl: tokenTtl === -1 ? 0 : tokenTtl * second, port };
-    const invitation = await client
-      .call("createInvitation", { body, signal })
-      .catch(failing("Could not create a token."));
-    deps.print(await textOf(invitation, format));
-  });
+  return command.action(
+    async ({ token = "", tokenTtl, format, port, revoke = false, worker = false, ...options }: Options) => {
+      const { client, signal } = await openSession(command, deps, options);
+      if (revoke) {
+        await client.call("revokeInvitations", { signal }).catch(failing("Could not revoke the tokens."));
+        deps.print("All tokens of 'k8s add-node' on this node are invalid, and their port is closed.\n");
+        return;
+      }
+      const ttl = tokenTtl === -1 ? 0 : tokenTtl * second;
+      const body: InvitationRequest = { token, ttl, port, ...(worker ? { "workers-only": true } : {}) };
+      const invitation = await client
+        .call("createInvitation", { body, signal })
+        .catch(failing("Could not create a token."));
+      deps.print(await textOf(invitation, format, worker));
+    },
+  );
 }
 
-async function textOf({ token, check, addresses }: InvitationResponse, format: Options["format"]): Promise<string> {
+async function textOf(
+  { token, check, addresses }: InvitationResponse,
+  format: Options["format"],
+  workersOnly: boolean,
+): Promise<string> {
   const pair = `${token}/${check}`;
   const urls = addresses.map((address) => `${address}/${pair}`);
-  const commands = urls.map((url) => `k8s join ${url}\n`);
+  const commands = urls.map((url) => `k8s join ${url}${workersOnly ? " --worker" : ""}\n`);
   switch (format) {
     case "token":
       return `${token}\n`;
@@ -66,13 +75,13 @@ async function textOf({ token, check, addresses }: InvitationResponse, format: O
       return (await import("../format/json.ts")).formatJson({ token: pair, urls });
     case "yaml":
       return (await import("../format/yaml.ts")).formatYaml({ token: pair, urls });
-    case "pretty":
-      return `Run this on the machine that joins as a control plane:
+    case "pretty": {
+      const role = workersOnly ? "worker" : "control plane";
+      const otherRole = workersOnly ? "" : `Or this, if it joins as a worker:\nk8s join ${urls[0]} --worker\n\n`;
+      return `Run this on the machine that joins as a ${role}:
 ${commands[0]}
-Or this, if it joins as a worker:
-k8s join ${urls[0]} --worker
-
-If it cannot reach that address, use one of these:
+${otherRole}If it cannot reach that address, use one of these:
 ${commands.join("")}`;
+    }
   }
 }

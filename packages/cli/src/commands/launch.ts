@@ -35,6 +35,7 @@ export function launchCommand(deps: CliDeps): Command {
       await readText(file, deps).catch(failing(`Failed to read ${JSON.stringify(file)}.`)),
     );
     await refuseMember(client);
+    for (const warning of launch.warnings) deps.printError(`Warning: ${warning}\n`);
     for (const what of launch.ignored) deps.printError(`Ignored, because k8sd has no such setting: ${what}\n`);
     const { name = deps.hostname(), address = "" } = options;
     if (launch.join !== undefined) {
@@ -48,8 +49,9 @@ export function launchCommand(deps: CliDeps): Command {
     } else {
       await bootstrap(client, { name, address, config: { ...launch.cluster, ...launch.node }, timeout }, deps);
     }
-    if (launch.token !== "") {
-      const body: InvitationRequest = { token: launch.token, ttl: always, port };
+    const invitations = [{ token: launch.token }, { token: launch.workerToken, "workers-only": true }];
+    for (const invitation of invitations.filter(({ token }) => token !== "")) {
+      const body: InvitationRequest = { ...invitation, ttl: always, port };
       await client
         .call("createInvitation", { body, signal })
         .catch(failing("Could not create the token for other machines."));

@@ -1,5 +1,7 @@
 import type { BootstrapConfig, UserFacingClusterConfig } from "@k8sd/api-types";
-import { readDocuments } from "@k8sd/k8sd/core/config/user-files.ts";
+import { type LaunchFile, readLaunchFile, unusedLaunchKeys } from "@k8sd/k8sd/core/config/launch-file.ts";
+import type { Problem } from "@k8sd/k8sd/core/config/user-files.ts";
+import { scalarAsBoolean } from "@k8sd/k8sd/core/config/yaml-scalar.ts";
 import { tokenPattern } from "@k8sd/lib/token-proof.ts";
 import { CliError } from "../terminal/cli-error.ts";
 import { renamedAddons } from "./addons.ts";
@@ -13,8 +15,12 @@ export interface Launch {
   readonly join: { readonly url: string; readonly worker: boolean } | undefined;
   /** A token with which other machines join this one; "" for none. */
   readonly token: string;
+  /** The same for workers alone. */
+  readonly workerToken: string;
   /** Settings without a meaning here. */
   readonly ignored: readonly string[];
+  /** Accepted, but probably not what the author meant. */
+  readonly warnings: readonly string[];
 }
 
 const nodeKeys: Readonly<Record<string, keyof BootstrapConfig>> = {
@@ -30,79 +36,79 @@ const nodeKeys: Readonly<Record<string, keyof BootstrapConfig>> = {
 /** A worker has no control plane to configure. */
 const controlPlaneKeys = /^extra-(sans|node-kube-(apiserver|controller-manager|scheduler)-args)$/;
 
-const features: Readonly<Record<string, keyof UserFacingClusterConfig>> = {
-  dns: "dns",
-  ingress: "ingress",
-  "metrics-server": "metrics-server",
-  ...renamedAddons,
-};
-
-type Fields = Readonly<Record<string, unknown>>;
+const features: ReadonlyMap<string, keyof UserFacingClusterConfig> = new Map(
+  Object.entries({ dns: "dns", ingress: "ingress", "metrics-server": "metrics-server", ...renamedAddons } as const),
+);
+const tokenKeys = ["persistentClusterToken", "persistentWorkerToken"] as const;
 
 /** Translates the documents of a launch configuration. @throws CliError */
 export function readLaunchConfiguration(text: string): Launch {
-  const { values, problem } = readDocuments(text);
-  if (problem !== undefined) {
-    const { at, message, remedy } = problem;
-    throw invalid(`${at === undefined ? "" : `line ${at.line}: `}${message}. ${remedy.replace(/\.$/, "")}`);
-  }
-  const fields = merge(values.map((value) => fieldsOf(value ?? {}, "the file")));
-  if (Object.keys(fields).length === 0) throw invalid("it is empty");
-  const { version = "0.1.0", addons = [], join: wanted, persistentClusterToken, extraCNIEnv = {}, ...rest } = fields;
-  if (!/^0\.[12]\.\d+$/.test(String(version)))
+  const readings = readLaunchFile(text);
+  const [problem] = readings.flatMap(({ problems }) => problems);
+  if (problem !== undefined) throw invalid(describe(problem));
+  const file = merge(readings.flatMap(({ value }) => value ?? []));
+  if (Object.keys(file).length === 0) throw invalid("it is empty");
+  const { version = "0.1.0", addons = [], extraCNIEnv = {} } = file;
+  if (!/^0\.[12](\.\d+)?$/.test(version))
     throw invalid(`its version is ${JSON.stringify(version)}, not 0.1.0 to 0.2.0`);
-  if (!Array.isArray(addons)) throw invalid("addons is not a list");
-  const token = String(persistentClusterToken ?? "");
-  if (token !== "" && !tokenPattern.test(token))
-    throw invalid("persistentClusterToken needs 32 to 256 characters without spaces and slashes");
-
-  const config: Record<string, unknown> = { network: { enabled: true }, dns: { enabled: true } };
-  const ignored: string[] = [];
-  let isOpen = false;
-  for (const addon of addons) {
-    const { name, disable = false, args = [] } = fieldsOf(addon, "an entry of addons");
-    const feature = features[String(name)];
-    const takesArguments = feature === "load-balancer";
-    if (name === "rbac") isOpen = disable === true;
-    else if (feature === undefined) ignored.push(`addon ${name}`);
-    else config[feature] = { enabled: disable !== true, ...(takesArguments ? { cidrs: args } : {}) };
-    if (feature !== undefined && !takesArguments && String(args ?? "") !== "")
-      ignored.push(`arguments of addon ${name}`);
-  }
-  const node: Record<string, unknown> = {};
-  for (const [key, value] of Object.entries(rest)) {
+  const tokens = tokensOf(file);
+  const join = file.join && joinOf(file.join);
+  const ranges = rangesOf(extraCNIEnv);
+  const { settings, unused } = translateAddons(addons);
+  const given = Object.entries(file).flatMap(([key, value]) => {
     const own = nodeKeys[key];
-    if (own === undefined) ignored.push(key);
-    else node[own] = key.endsWith("Args") && isMap(value) ? asTexts(value) : value;
-  }
-  const network = fieldsOf(extraCNIEnv ?? {}, "extraCNIEnv");
-  ignored.push(...Object.keys(network).flatMap((key) => (rangeKeys.test(key) ? [] : [`extraCNIEnv.${key}`])));
-  const join = wanted === undefined ? undefined : joinOf(fieldsOf(wanted, "join"));
-  if (join?.worker && token !== "") ignored.push("persistentClusterToken of a worker");
-  if (join?.worker) {
-    const unused = Object.keys(rest).filter((key) => controlPlaneKeys.test(nodeKeys[key] ?? ""));
-    ignored.push(...unused.map((key) => `${key} of a worker`));
-  }
-  // The cluster has its features and ranges already.
-  if (join !== undefined && addons.length > 0) ignored.push("addons of a joining node");
-  if (join !== undefined && Object.keys(rangesOf(network)).length > 0) ignored.push("ranges of a joining node");
+    return own === undefined ? [] : [{ key, own, value }];
+  });
+  const ofControlPlanes = [
+    ...tokenKeys.filter((key) => file[key]),
+    ...given.flatMap(({ key, own }) => (controlPlaneKeys.test(own) ? [key] : [])),
+  ];
   return {
     // k8sd validates both.
-    cluster: { "cluster-config": config, ...rangesOf(network), ...(isOpen ? { "disable-rbac": true } : {}) },
-    node,
+    cluster: { ...settings, ...ranges },
+    node: Object.fromEntries(given.map(({ own, value }) => [own, value])),
     join,
-    token: join?.worker ? "" : token,
-    ignored,
+    ...(join?.worker ? { token: "", workerToken: "" } : tokens),
+    ignored: [
+      ...unused,
+      ...unusedLaunchKeys.filter((key) => key in file),
+      ...Object.keys(extraCNIEnv).flatMap((key) => (rangeKeys.test(key) ? [] : [`extraCNIEnv.${key}`])),
+      ...(join?.worker ? ofControlPlanes.map((key) => `${key} of a worker`) : []),
+      // The cluster has its features and ranges already.
+      ...(join !== undefined && addons.length > 0 ? ["addons of a joining node"] : []),
+      ...(join !== undefined && Object.keys(ranges).length > 0 ? ["ranges of a joining node"] : []),
+    ],
+    warnings: readings.flatMap(({ warnings }) => warnings.map(describe)),
   };
 }
 
-/** YAML reads `--max-pods: 250` as a number. */
-function asTexts(values: Fields): Fields {
-  const asText = (value: unknown) => (typeof value === "number" || typeof value === "boolean" ? String(value) : value);
-  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, asText(value)]));
+function tokensOf(file: LaunchFile): Pick<Launch, "token" | "workerToken"> {
+  const weak = tokenKeys.find((key) => file[key] && !tokenPattern.test(file[key]));
+  if (weak !== undefined) throw invalid(`${weak} needs 32 to 256 characters without spaces and slashes`);
+  const { persistentClusterToken: token = "", persistentWorkerToken: workerToken = "" } = file;
+  if (token !== "" && token === workerToken)
+    throw invalid(`${tokenKeys.join(" and ")} must differ, or workers could join as control planes`);
+  return { token, workerToken };
 }
 
-const rangeKeys = /^IPv[46]_(SUPPORT|CLUSTER_CIDR|SERVICE_CIDR)$/;
+function translateAddons(addons: NonNullable<LaunchFile["addons"]>): { settings: BootstrapConfig; unused: string[] } {
+  const config: Record<string, unknown> = { network: { enabled: true }, dns: { enabled: true } };
+  const unused: string[] = [];
+  let isOpen = false;
+  for (const { name, disable = false, args = [] } of addons) {
+    if (!name) throw invalid("an entry of addons has no name");
+    const feature = features.get(name);
+    const values = args.flatMap((arg) => arg.split(/[\s,]+/)).filter((value) => value !== "");
+    const takesArguments = feature === "load-balancer";
+    if (name === "rbac") isOpen = disable;
+    else if (feature === undefined) unused.push(`addon ${name}`);
+    else config[feature] = { enabled: !disable, ...(takesArguments ? { cidrs: values } : {}) };
+    if (feature !== undefined && !takesArguments && values.length > 0) unused.push(`arguments of addon ${name}`);
+  }
+  return { settings: { "cluster-config": config, ...(isOpen ? { "disable-rbac": true } : {}) }, unused };
+}
+
+const rangeKeys = /^IPv[46]_(SUPPORT|CLUSTER_CIDR|SERVICE_CIDR)$/i;
 /** MicroK8s' ranges for a family without given ones. */
 const defaultRanges = {
   IPv4: { CLUSTER: "10.1.0.0/16", SERVICE: "10.152.183.0/24" },
@@ -110,11 +116,20 @@ const defaultRanges = {
 } as const;
 
 /** Without IPv6 and given ranges, k8sd chooses free ones. */
-function rangesOf(network: Fields): BootstrapConfig {
-  const supports = (family: string) => String(network[`${family}_SUPPORT`] ?? family === "IPv4") === "true";
+function rangesOf(environment: NonNullable<LaunchFile["extraCNIEnv"]>): BootstrapConfig {
+  const read = (name: string) =>
+    Object.entries(environment).findLast(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
+  const supports = (family: string): boolean => {
+    const text = read(`${family}_SUPPORT`);
+    // Environment variables are text, so quotes are right here.
+    const value = text ? scalarAsBoolean(text) : family === "IPv4";
+    if (value !== undefined) return value;
+    throw invalid(`extraCNIEnv.${family}_SUPPORT is ${JSON.stringify(text)}, not true or false`);
+  };
   const families = (["IPv4", "IPv6"] as const).filter(supports);
+  if (families.length === 0) throw invalid("extraCNIEnv supports neither IPv4 nor IPv6");
   const range = (key: string, kind: "CLUSTER" | "SERVICE") => {
-    const given = (family: string) => network[`${family}_${kind}_CIDR`];
+    const given = (family: string) => read(`${family}_${kind}_CIDR`);
     if (!supports("IPv6") && !given("IPv4")) return {};
     return { [key]: families.map((family) => given(family) || defaultRanges[family][kind]).join(",") };
   };
@@ -128,7 +143,7 @@ export function joinSettings({ node }: Launch, isWorker: boolean): BootstrapConf
 }
 
 /** MicroK8s applies one document after the other: lists and maps grow, and of other values the last one stays. */
-function merge(documents: readonly Fields[]): Fields {
+function merge(documents: readonly LaunchFile[]): LaunchFile {
   const merged: Record<string, unknown> = {};
   for (const [key, value] of documents.flatMap((document) => Object.entries(document))) {
     const before = merged[key];
@@ -138,20 +153,19 @@ function merge(documents: readonly Fields[]): Fields {
   return merged;
 }
 
-function joinOf({ url, worker = false }: Fields): Launch["join"] {
-  if (typeof url !== "string") throw invalid("join has no url");
-  return { url, worker: worker === true };
+function joinOf({ url, worker = false }: NonNullable<LaunchFile["join"]>): Launch["join"] {
+  if (!url) throw invalid("join has no url");
+  return { url, worker };
 }
 
-function isMap(value: unknown): value is Fields {
+function isMap(value: unknown): value is object {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function fieldsOf(value: unknown, what: string): Fields {
-  if (isMap(value)) return value;
-  throw invalid(`${what} is not a map of settings`);
+function describe({ at, message, remedy }: Problem): string {
+  return `${at === undefined ? "" : `line ${at.line}: `}${message}. ${remedy}`;
 }
 
 function invalid(reason: string): CliError {
-  return new CliError(`Error: Cannot read the launch configuration: ${reason}.\n`);
+  return new CliError(`Error: Cannot read the launch configuration: ${reason}${/[.?]$/.test(reason) ? "" : "."}\n`);
 }

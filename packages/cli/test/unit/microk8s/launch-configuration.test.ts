@@ -80,7 +80,7 @@ describe("a launch configuration", () => {
   test.each([
     ["", /it is empty/],
     ["version: 1.0.0", /its version is "1.0.0"/],
-    ["version: 0.1.0\naddons: dns", /addons is not a list/],
+    ["version: 0.1.0\naddons: dns", /line 2: addons: text is not a list/],
     ["version: 0.1.0\njoin: {}", /join has no url/],
     ["persistentClusterToken: short", /persistentClusterToken needs 32 to 256 characters/],
     ["version: [", /^Error: Cannot read the launch configuration: line 1: a bracket is not closed\. Close it, .*\.\n$/],
@@ -122,5 +122,49 @@ join: { url: a, worker: true }`;
     node: { "extra-node-kubelet-args": { "--max-pods": "250", "--v": null } },
     token: "",
     ignored: ["persistentClusterToken of a worker"],
+  });
+});
+
+describe("a launch configuration as people write it", () => {
+  test.each([
+    ["join: { url: a, worker: yes }", { join: { url: "a", worker: true } }],
+    ["join: { url: a, worker: On }", { join: { url: "a", worker: true } }],
+    ["join: { url: a, worker: no }", { join: { url: "a", worker: false } }],
+    ["join: { url: a, Worker: true }", { join: { worker: true }, warnings: [expect.stringContaining("join.Worker")] }],
+    ["join: { worker: yes }\n---\njoin: { url: a }", { join: { url: "a", worker: true } }],
+    ["addons: [{ name: ingress, disable: yes }]", { cluster: { "cluster-config": { ingress: { enabled: false } } } }],
+    ["addons: [{ name: rbac, disable: yes }]", { cluster: { "disable-rbac": true } }],
+    ["addons: [{ name: constructor }]", { ignored: ["addon constructor"] }],
+    [
+      "addons: [{ name: metallb, args: ['10.0.1.1-10.0.1.9,10.0.2.0/24'] }]",
+      { cluster: { "cluster-config": { "load-balancer": { cidrs: ["10.0.1.1-10.0.1.9", "10.0.2.0/24"] } } } },
+    ],
+    ["extraCNIEnv: { IPv6_SUPPORT: yes }", { cluster: { "pod-cidr": "10.1.0.0/16,fd01::/64" } }],
+    ["extraCNIEnv: { IPV6_SUPPORT: 'True' }", { cluster: { "pod-cidr": "10.1.0.0/16,fd01::/64" }, ignored: [] }],
+    ["version: 0.2\naddons:\njoin:\nextraCNIEnv:", { join: undefined, ignored: [] }],
+    [`persistentClusterToken: ${"01234567".repeat(4)}`, { token: "01234567".repeat(4) }],
+    [`persistentWorkerToken: ${"w".repeat(32)}`, { token: "", workerToken: "w".repeat(32), ignored: [] }],
+    [
+      "extraKubeliteEnv: { A: 1 }\naddonRepositories: [{ name: a }]",
+      { ignored: ["addonRepositories", "extraKubeliteEnv"] },
+    ],
+  ])("%j has the intended value", (text, launch) => {
+    expect(readLaunchConfiguration(text)).toMatchObject(launch);
+  });
+
+  test.each([
+    ['join: { url: a, worker: "true" }', 'join.worker: "true" is not true or false. Write true without quotes.'],
+    ["join: { url: a, worker: 1 }", "join.worker"],
+    ["join: { url: a, wroker: true }", 'Did you mean "worker"?'],
+    ["join:\n  url: a\nworker: true", 'line 3: unknown key "worker". Indent it below "join:".'],
+    ["version: 0.2.0\n---\njoins: { url: a }", 'line 3: unknown key "joins". Did you mean "join"?'],
+    ["join: { url: '' }", "join has no url"],
+    ["addons: [{ name: dns, disabled: true }]", 'Did you mean "disable"?'],
+    ["addons: [{ disable: true }]", "an entry of addons has no name"],
+    ["extraCNIEnv: { IPv6_SUPPORT: enabled }", 'extraCNIEnv.IPv6_SUPPORT is "enabled", not true or false'],
+    ["extraCNIEnv: { IPv4_SUPPORT: no }", "neither IPv4 nor IPv6"],
+    [`persistentClusterToken: ${"w".repeat(32)}\npersistentWorkerToken: ${"w".repeat(32)}`, "must differ"],
+  ])("%j is refused with the cause", (text, reason) => {
+    expect(() => readLaunchConfiguration(text)).toThrow(reason);
   });
 });

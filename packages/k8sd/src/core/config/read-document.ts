@@ -75,16 +75,14 @@ export function readDocument<T>(schema: z.ZodType<T>, given: string | Parsed): R
   return result(undefined, issues);
 }
 
-/** Reads a file of several documents without a schema, in the types of YAML 1.2. */
-export function readDocuments(text: string): { readonly values: readonly unknown[]; readonly problem?: Problem } {
+/** Reads each document of a file like `readDocument`. */
+export function readDocuments<T>(schema: z.ZodType<T>, given: string): readonly Reading<T>[] {
+  const text = normalizeText(given);
   const excess = excessIn(text);
-  if (excess !== undefined) return { values: [], problem: excess };
-  const documents = parseAllDocuments(text);
-  if ("empty" in documents) return { values: [] };
-  const [error] = documents.flatMap(({ errors }) => errors);
-  if (error === undefined) return { values: documents.map((document) => document.toJS()) };
-  const lineAt = (line: number) => text.split("\n", line).at(-1) ?? "";
-  return { values: [], problem: withHiddenCause(syntaxProblem(error), lineAt) };
+  if (excess !== undefined) return [readDocument(schema, { excess })];
+  const lines = new LineCounter();
+  const trees = parseAllDocuments(withLineEnd(text), { ...textOnly, lineCounter: lines });
+  return trees.map((tree) => readDocument(schema, { text, lines, tree }));
 }
 
 /** Returns the top-level keys, whatever the schema. */
@@ -98,15 +96,15 @@ export function parse(given: string): Parsed {
   const excess = excessIn(text);
   if (excess !== undefined) return { excess };
   const lines = new LineCounter();
-  // JSON on one line takes too long without a line end. Elsewhere one could change a value.
-  const tree = parseDocument(/^\s*[[{]/.test(text) ? `${text}\n` : text, {
-    schema: "failsafe",
-    // The reader reports duplicate keys with their path.
-    uniqueKeys: false,
-    merge: false,
-    lineCounter: lines,
-  });
-  return { text, lines, tree };
+  return { text, lines, tree: parseDocument(withLineEnd(text), { ...textOnly, lineCounter: lines }) };
+}
+
+/** The reader gives scalars their types, merges maps, and reports duplicate keys with their path. */
+const textOnly = { schema: "failsafe", uniqueKeys: false, merge: false } as const;
+
+/** JSON on one line takes too long without a line end. Elsewhere one could change a value. */
+function withLineEnd(text: string): string {
+  return /^\s*[[{]/.test(text) ? `${text}\n` : text;
 }
 
 /** Returns the content of a document. @throws AppError that names all problems */
@@ -152,10 +150,10 @@ function createReader(lines: LineCounter, whole: z.ZodType) {
     if (node.anchor !== undefined) anchors.set(node.anchor, node);
     const inner = withoutWrappers(schema, isMap(node) ? {} : undefined);
     const kind = kindOf(inner);
-    if (isScalar(node)) return readScalar(node, kind, path);
+    const element = inner instanceof z.ZodArray ? (inner.element as z.ZodType) : anything;
+    if (isScalar(node)) return readScalar(node, kind, element, path);
     if (isSeq(node)) {
       if (kind !== "list" && kind !== "any") return refuse(node, unfit(kind, path, "a list"));
-      const element = inner instanceof z.ZodArray ? (inner.element as z.ZodType) : anything;
       return node.items.map((item, index) => readItem(item as Node, element, `${path}[${index}]`, depth + 1));
     }
     if (kind !== "map" && kind !== "any") return refuse(node, unfit(kind, path, "a map"));
@@ -226,7 +224,8 @@ function createReader(lines: LineCounter, whole: z.ZodType) {
     return { key: known, schema: shape[known] as z.ZodType };
   }
 
-  function readScalar(scalar: Scalar, kind: Kind, path: string): unknown {
+  /** @param element the schema of a list's items */
+  function readScalar(scalar: Scalar, kind: Kind, element: z.ZodType, path: string): unknown {
     const text = String(scalar.value ?? "");
     const plain = scalar.type === "PLAIN" && scalar.tag === undefined;
     if (plain && scalarIsNull(text)) return null;
@@ -247,7 +246,9 @@ function createReader(lines: LineCounter, whole: z.ZodType) {
       }
       case "list":
         // One item needs no list; several in one text could be separated by anything.
-        return /^[^\s,;]+$/.test(text) ? [text] : refuse(scalar, unfit(kind, path, "text"));
+        return /^[^\s,;]+$/.test(text) && kindOf(element) !== "map"
+          ? [text]
+          : refuse(scalar, unfit(kind, path, "text"));
       case "map":
         return refuse(scalar, unfit(kind, path, "text"));
       case "any":

@@ -21,7 +21,6 @@ import { storedForm, userFacingProblems } from "./user-facing.ts";
 import { problemsOf } from "./validate.ts";
 
 export type { Problem } from "./problems.ts";
-export { readDocuments } from "./read-document.ts";
 
 export interface Checked<T> {
   /** Undefined when the document has a problem. */

@@ -111,6 +111,12 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
       audit.record({ actor: "unknown", action: "invitation.use", outcome: "no such token", details: { source } });
       throw invalidToken();
     }
+    if (found.workersOnly && role !== "worker") {
+      audit.record({ actor: "unknown", action: "invitation.use", outcome: "only for workers", details: { source } });
+      throw new AppError("unauthorized", "this token is only for workers", {
+        remedy: "Join with --worker, or create another token with 'k8s add-node' on a control plane.",
+      });
+    }
     const name = cleanHostname(guest.name);
     // A node whose join has failed may try again.
     const isOther = found.guest !== undefined && (found.guest.name !== name || found.guest.role !== role);
@@ -136,7 +142,8 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
     const { clusterId, node } = member();
     await open(port);
     const expiresAt = now() + (ttl === 0 ? singleUseMs : toMs(ttl));
-    store.write({ hash: tokenHash(token), clusterId, port, reusable: ttl > 0, expiresAt });
+    const invitation = { hash: tokenHash(token), clusterId, port, reusable: ttl > 0, expiresAt };
+    store.write(request["workers-only"] ? { ...invitation, workersOnly: true } : invitation);
     const own = splitHostPort(node.k8sdAddress)?.host ?? "";
     const addresses = new Set([own, ...usableAddresses(host.interfaces()).map(({ address }) => address)]);
     return {
@@ -163,7 +170,11 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
   return {
     create: async (request, caller, signal) => {
       const created = exclusive.run(work, signal, () => create(request));
-      const details = { port: request.port, "ttl-seconds": toMs(request.ttl) / 1000 };
+      const details = {
+        port: request.port,
+        "ttl-seconds": toMs(request.ttl) / 1000,
+        ...(request["workers-only"] ? { role: "worker" } : {}),
+      };
       recordAudit(audit, caller, { action: "invitation.create", details }, created);
       return created;
     },

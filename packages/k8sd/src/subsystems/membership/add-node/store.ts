@@ -8,6 +8,7 @@ export interface Invitation {
   readonly port: number;
   /** False for a token that only one node can use. */
   readonly reusable: boolean;
+  readonly workersOnly?: true;
   readonly expiresAt: number;
   /** The node that uses a token for one node, and the ID of the join token that it got. */
   readonly guest?: { readonly name: string; readonly role: "control-plane" | "worker"; readonly joinToken: string };
@@ -25,8 +26,22 @@ export function createInvitationStore(db: NodeDb): InvitationStore {
   const remove = db.prepare("DELETE FROM invitation WHERE hash = ?");
   return {
     // Written below.
-    list: () => list.all().map(({ value }) => JSON.parse(value) as Invitation),
-    write: (invitation) => void write.run(invitation.hash, JSON.stringify(invitation)),
+    list: () => list.all().map(({ value }) => fromStored(JSON.parse(value) as Stored)),
+    write: (invitation) => void write.run(invitation.hash, JSON.stringify(toStored(invitation))),
     remove: (hash) => void remove.run(hash),
   };
+}
+
+/**
+ * After a rollback, a release without tokens for workers would admit control planes with one. It deletes tokens of other
+ * clusters, so the cluster's ID is stored under another name.
+ */
+type Stored = Omit<Invitation, "workersOnly"> & { readonly workersOf?: string };
+
+function toStored({ workersOnly, ...invitation }: Invitation): Stored {
+  return workersOnly ? { ...invitation, clusterId: "", workersOf: invitation.clusterId } : invitation;
+}
+
+function fromStored({ workersOf, ...stored }: Stored): Invitation {
+  return workersOf === undefined ? stored : { ...stored, clusterId: workersOf, workersOnly: true };
 }

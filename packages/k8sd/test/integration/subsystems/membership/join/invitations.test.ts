@@ -166,6 +166,28 @@ describe("k8s launch", () => {
     expect(machine.received.at(-1)?.body).toEqual({ token, ttl: 315_360_000_000_000_000, port: 25_000 });
   });
 
+  test("creates a token for workers", async () => {
+    await using machine = await freshMachine();
+    const launch = `persistentWorkerToken: ${token}`;
+    expect(await runInProcess(["launch", "-", "--state-dir", machine.stateDir], 0, launch)).toMatchObject({ code: 0 });
+    expect(machine.received.at(-1)?.body).toMatchObject({ token, "workers-only": true });
+  });
+
+  test("joins no control plane with a token for workers", async () => {
+    await using machine = await freshMachine();
+    expect(await addNode("--worker", "--token", token, "--token-ttl", "600")).not.toMatch(/k8s join \S+\n/);
+    const launch = (worker: string) =>
+      runInProcess(
+        ["launch", "-", "--state-dir", machine.stateDir],
+        0,
+        `join: { url: "127.0.0.1:${port}/${token}", worker: ${worker} }`,
+      );
+    expect(await launch("no")).toMatchObject({ code: 6, stderr: expect.stringContaining("only for workers") });
+    expect(await launch("yes")).toMatchObject({ code: 0 });
+    expect(decodeJoinToken(Object(machine.received.at(-1)?.body).token).role).toBe("worker");
+    await addNode("--revoke");
+  });
+
   test("joins a cluster that starts later than this machine", async () => {
     await using machine = await freshMachine();
     const launch = `version: 0.2.0
