@@ -170,7 +170,7 @@ link() {
 
 # Downloads the programs of Kubernetes into the directory $1.
 download() {
-  NODE_USE_ENV_PROXY=1 "$here/bin/node" "$here/lib/download.js" --to "$1" --mirror "$mirror" >&2 && return 0
+  NODE_USE_ENV_PROXY=1 NODE_USE_SYSTEM_CA=1 "$here/bin/node" "$here/lib/download.js" --to "$1" --mirror "$mirror" >&2 && return 0
   rm -rf "$1"
   fail "the programs of Kubernetes cannot be downloaded for the reason above. sudo does not keep the settings of a proxy: \
 use 'sudo HTTPS_PROXY=URL $0' behind one."

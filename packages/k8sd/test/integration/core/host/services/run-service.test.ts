@@ -187,7 +187,6 @@ describe("run-service", () => {
       A: "two words",
       B: "$(touch created-by-value)",
       C: "it's",
-      GOTRACEBACK: "crash",
     });
     expect(await readdir(base)).toEqual(["common", "snap"]);
   });
@@ -201,6 +200,20 @@ describe("run-service", () => {
     const env = { SNAP: snap, SNAP_COMMON: common };
     const { stdout } = await execa(runService, ["kube-apiserver", join(snap, "bin/svc")], { env });
     expect(JSON.parse(stdout).args).toEqual(args);
+  });
+
+  test("allows core dumps only for containers, and where the administrator asks for them", async () => {
+    const program = join(snap, "bin/limits");
+    await writeFile(program, '#!/bin/sh\necho "$(ulimit -S -c) ${GOTRACEBACK-}"\n', { mode: 0o755 });
+    const hard = (await execa("sh", ["-c", "ulimit -H -c"])).stdout;
+    const limitOf = async (name: string) => {
+      const argv = ["-c", 'ulimit -S -c "$(ulimit -H -c)"; exec "$@"', "sh", runService, name, program];
+      return (await execa("sh", argv, { env: { SNAP: snap, SNAP_COMMON: common } })).stdout;
+    };
+    for (const name of ["k8sd", "k8s-datastore", "kube-apiserver", "kubelet"]) expect(await limitOf(name)).toBe("0 ");
+    expect(await limitOf("containerd")).toBe(`${hard} `);
+    await writeFile(join(common, "args/kubelet-env"), `GOTRACEBACK=crash\nulimit -c ${hard}\n`);
+    expect(await limitOf("kubelet")).toBe(`${hard} crash`);
   });
 
   test("puts the programs of the snap tree first", async () => {
