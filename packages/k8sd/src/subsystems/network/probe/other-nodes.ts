@@ -1,4 +1,5 @@
 import { isKind } from "@k8sd/lib/app-error.ts";
+import { contains, formatIp, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { nodeReadiness } from "../../../core/kube/node-readiness.ts";
 import { nodes } from "../../../core/kube/resources.ts";
@@ -41,7 +42,8 @@ export function createOtherPodProbes(selfId: string, { members, isAlive, kube }:
           if (isKind(error, "not-found")) return undefined;
           throw error;
         });
-        const addresses = node?.metadata?.annotations?.[probeAnnotation]?.split(",") ?? [];
+        const podCidrs = members().find((member) => member.name === name && member.state === "active")?.podCidrs ?? [];
+        const addresses = addressesIn(node?.metadata?.annotations?.[probeAnnotation] ?? "", podCidrs);
         if (node === undefined || !nodeReadiness(name, node).ok || addresses.length === 0) known.delete(name);
         else known.set(name, { node: name, addresses });
         const probe = known.get(name);
@@ -76,6 +78,16 @@ export function createOtherPodProbes(selfId: string, { members, isAlive, kube }:
       );
     },
   };
+}
+
+/** A kubelet can write any text into the annotation, so only one address from each of its node's ranges counts. */
+function addressesIn(annotation: string, podCidrs: readonly string[]): readonly string[] {
+  const ips = annotation.split(",", 16).flatMap((text) => parseIp(text) ?? []);
+  return podCidrs.flatMap((cidr) => {
+    const range = parseCidr(cidr);
+    const ip = range && ips.find((each) => contains(range, each));
+    return ip === undefined ? [] : [formatIp(ip)];
+  });
 }
 
 export type OtherPodProbes = ReturnType<typeof createOtherPodProbes>;

@@ -24,7 +24,7 @@ test("probes of other nodes are asked in turn, those without an answer first, an
     id,
     name: id,
     state: "active",
-    podCidrs: ["x"],
+    podCidrs: [`10.1.${id.slice(1)}.0/24`, "fd01::200/120"],
   }));
   const others = createOtherPodProbes("n1", {
     members: () => members as unknown as KnownMember[],
@@ -45,4 +45,9 @@ test("probes of other nodes are asked in turn, those without an answer first, an
   addresses.set("n2", "10.1.2.9");
   unready.add("n3");
   expect(await others.again(["n2", "n3", "n6"], signal)).toEqual([{ node: "n2", addresses: ["10.1.2.9"] }]);
+
+  // A kubelet can write any text there.
+  addresses.set("n2", "db.example,10.0.0.1,10.1.4.2,10.1.2.7,10.1.2.8,fd01::0202,fd01::203");
+  addresses.set("n4", "db.example");
+  expect(await others.again(["n2", "n4"], signal)).toEqual([{ node: "n2", addresses: ["10.1.2.7", "fd01::202"] }]);
 });
