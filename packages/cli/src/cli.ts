@@ -1,5 +1,6 @@
 import { Command, CommanderError, Option } from "commander";
 import { commandGroups } from "./commands.ts";
+import { escapeControls } from "./format/terminal-text.ts";
 import { helpText } from "./help-text.ts";
 import { resolveBooleanFlags } from "./input/go-flags.ts";
 import { CliError, messageOf } from "./terminal/cli-error.ts";
@@ -10,11 +11,17 @@ import { prepareCommand, usageError } from "./terminal/usage.ts";
 const passthroughNames: ReadonlySet<string> = new Set(["kubectl", "helm"]);
 
 /** Runs a command line and returns the exit code. */
-export async function runCli(argv: readonly string[], deps: CliDeps): Promise<number> {
+export async function runCli(argv: readonly string[], given: CliDeps): Promise<number> {
   if (argv.length === 0 || (argv.length === 1 && isHelpFlag(argv[0]))) {
-    deps.print(helpText);
+    given.print(helpText);
     return 0;
   }
+  // Output quotes workers and users of Kubernetes, who must not control root's terminal.
+  const deps: CliDeps = {
+    ...given,
+    print: (text) => given.print(escapeControls(text)),
+    printError: (text) => given.printError(escapeControls(text)),
+  };
   const name = argv.find((argument, index) => !argument.startsWith("-") && argv[index - 1] !== "--state-dir");
   const program = createProgram(deps, needsAll(name, argv) ? undefined : name);
   try {

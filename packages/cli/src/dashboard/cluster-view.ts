@@ -20,7 +20,7 @@ export function screenLines(view: ClusterView, screen: Screen): readonly string[
   const columns = Math.max(20, screen.columns - 1);
   const paint = (text: string, state: State | undefined): string =>
     screen.hasColors && state !== undefined ? `\u001b[${colors[state]}m${text}${reset}` : text;
-  const title = fitted(`${printable(view.node)}: ${view.summary}`, columns);
+  const title = fitted(printable(`${view.node}: ${view.summary}`), columns);
   const lines = [
     paint(title, view.state),
     fitted(wholeSeconds(view.at), columns),
@@ -56,7 +56,7 @@ function sectionLines(
 ) {
   const age = observedAt === undefined ? "" : ` as of ${wholeSeconds(observedAt)}`;
   const head = fitted(`${title}${age}${note === undefined ? "" : ` (${printable(note)})`}`, columns);
-  if (rows.length === 0) return [head, fitted(`${gap}${empty}`, columns)];
+  if (rows.length === 0) return [head, fitted(`${gap}${printable(empty)}`, columns)];
   const cells = [names.map((name) => name.toUpperCase()), ...rows.map((row) => row.cells.map(textOf))];
   const widths = names.map((_, column) => Math.max(...cells.map((line) => widthOf(line[column] ?? ""))));
   const lines = cells.map((line) => {

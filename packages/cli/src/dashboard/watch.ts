@@ -31,7 +31,8 @@ export async function watchCluster(
     // The terminal has wrapped or moved the lines, so their place is not known.
     const isResized = drawn.lines > 0 && (drawn.columns !== terminal.columns || drawn.rows !== terminal.rows);
     const start = isResized ? clearScreen : drawn.lines > 0 ? `\u001b[${drawn.lines}A\r` : "";
-    deps.print(`${start}${lines.map((line) => `${line}${clearLine}\n`).join("")}${clearBelow}`);
+    // `screenLines` has escaped the texts of the view.
+    terminal.control(`${start}${lines.map((line) => `${line}${clearLine}\n`).join("")}${clearBelow}`);
     drawn = { lines: lines.length, ...terminal };
   };
   const stop = feed.watch(show);

@@ -2,6 +2,7 @@ import type { ClusterStatus, Condition, FeatureStatus, NodeStatus } from "@k8sd/
 import { nodeStatusFields } from "./node-status.ts";
 import type { Output } from "./output.ts";
 import { table } from "./table.ts";
+import { oneLine } from "./terminal-text.ts";
 import { wholeSeconds } from "./time.ts";
 import { PlainScalar, type YamlValue } from "./yaml.ts";
 
@@ -42,7 +43,7 @@ function reasons({ ready, conditions = [] }: ClusterStatus): string[] {
   const section = (title: string, listed: readonly Condition[]): string[] =>
     listed.length === 0
       ? []
-      : ["", title, ...listed.map(({ name, reason, message }) => `  ${name}: ${message || reason}`)];
+      : ["", title, ...listed.map(({ name, reason, message }) => `  ${name}: ${oneLine(message || reason)}`)];
   const unmet = conditions.filter(({ ok, "caused-by": cause }) => !ok && cause === undefined);
   const notes = unmet.filter(({ harmless }) => ready || harmless);
   const causes = unmet.filter((condition) => !notes.includes(condition));
@@ -80,7 +81,7 @@ function memberText(member: NodeStatus): string {
 }
 
 function featureText(feature: FeatureStatus): string {
-  return feature.message || (feature.enabled ? "enabled" : "disabled");
+  return oneLine(feature.message) || (feature.enabled ? "enabled" : "disabled");
 }
 
 function json(status: ClusterStatus): unknown {

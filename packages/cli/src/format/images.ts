@@ -1,6 +1,7 @@
 import type { ImportImagesResponse, ListImagesResponse } from "@k8sd/api-types";
 import type { Output } from "./output.ts";
 import { table } from "./table.ts";
+import { oneLine } from "./terminal-text.ts";
 import { wholeSeconds } from "./time.ts";
 
 type Archive = ListImagesResponse["archives"][number];
@@ -44,7 +45,9 @@ export function nodesText(archives: readonly Archive[]): string {
 export function failuresText(archives: readonly Archive[]): string {
   return archives
     .flatMap(({ name: file, nodes }) =>
-      nodes.flatMap(({ name, state, reason }) => (state === "failed" ? [`- ${name}, ${file}: ${reason ?? ""}\n`] : [])),
+      nodes.flatMap(({ name, state, reason }) =>
+        state === "failed" ? [`- ${name}, ${file}: ${oneLine(reason ?? "")}\n`] : [],
+      ),
     )
     .join("");
 }

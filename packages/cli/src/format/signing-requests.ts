@@ -3,10 +3,7 @@ import { table } from "./table.ts";
 
 export function signingRequestsText(requests: readonly SigningRequest[]): string {
   if (requests.length === 0) return "There are no certificate requests.";
-  const rows = requests.map((request) =>
-    // Users of Kubernetes choose these texts, so they must not control the terminal.
-    [request.name, request.signer, request.username, stateOf(request)].map((text) => text.replaceAll(/\p{Cc}+/gu, " ")),
-  );
+  const rows = requests.map((request) => [request.name, request.signer, request.username, stateOf(request)]);
   return table([["NAME", "SIGNER", "REQUESTED BY", "STATE"], ...rows]);
 }
 

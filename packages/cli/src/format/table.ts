@@ -1,5 +1,8 @@
+import { oneLine } from "./terminal-text.ts";
+
 /** Formats rows as aligned columns; the first row is the head. The last cell of a shorter row may exceed its column. */
-export function table(rows: readonly (readonly string[])[]): string {
+export function table(given: readonly (readonly string[])[]): string {
+  const rows = given.map((cells) => cells.map(oneLine));
   const [head = []] = rows;
   const counts = (cells: readonly string[], column: number) =>
     cells.length === head.length || column < cells.length - 1;

@@ -1,3 +1,16 @@
+import { excerpt } from "@k8sd/lib/excerpt.ts";
+
+/** Leaves tabs and line ends. The escapes are also those of JSON and YAML, where such characters stand only in quotes. */
+export function escapeControls(text: string): string {
+  return text.replace(
+    /(?!\t|\r?\n)[\p{Cc}\p{Bidi_Control}]/gu,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** Keeps a text of the daemon, which may quote others, from adding lines to the output or filling the screen. */
+export const oneLine = (text: string): string => excerpt(text, 4_096);
+
 /** Shows control and formatting characters as text, so that nobody's text can write elsewhere on the terminal. */
 export function printable(text: string): string {
   return text

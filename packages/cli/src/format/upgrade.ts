@@ -1,6 +1,7 @@
 import type { UpgradePlan, UpgradeStatus } from "@k8sd/api-types";
 import type { Output } from "./output.ts";
 import { table } from "./table.ts";
+import { oneLine } from "./terminal-text.ts";
 import type { YamlValue } from "./yaml.ts";
 
 export function planOutput(plan: UpgradePlan): Output {
@@ -12,14 +13,14 @@ export function statusOutput(status: UpgradeStatus): Output {
 }
 
 export function problemsText({ problems }: UpgradePlan): string {
-  return `Error: The cluster cannot be upgraded yet:\n${problems.map(({ reason, remedy }) => `- ${reason}. ${remedy}\n`).join("")}`;
+  return `Error: The cluster cannot be upgraded yet:\n${problems.map(({ reason, remedy }) => `- ${oneLine(reason)}. ${oneLine(remedy)}\n`).join("")}`;
 }
 
 /** One line about the nodes that change or have changed. */
 export function turnsText({ phase, nodes, reason }: UpgradeStatus): string {
   const turns = nodes.filter(({ state }) => state !== "waiting").map(({ name, state }) => `${name} ${state}`);
   const why = reason ?? (phase === "paused" ? "paused, continue with 'k8s upgrade resume'" : undefined);
-  return [turns.join(", ") || "waiting", ...(why === undefined ? [] : [why])].join(": ");
+  return [turns.join(", ") || "waiting", ...(why === undefined ? [] : [oneLine(why)])].join(": ");
 }
 
 function planText(plan: UpgradePlan): string {
@@ -48,7 +49,7 @@ function statusText(status: UpgradeStatus): string {
     node.reason === undefined ? node.state : `${node.state}: ${node.reason}`,
   ]);
   return [
-    `The upgrade to ${releaseText(status)} ${phases[phase]}${reason === undefined ? "." : `: ${reason}`}`,
+    `The upgrade to ${releaseText(status)} ${phases[phase]}${reason === undefined ? "." : `: ${oneLine(reason)}`}`,
     ...(phase === "paused" ? ["Continue it with 'k8s upgrade resume'."] : []),
     ...(snapshot === undefined ? [] : [`The snapshot from before is ${snapshot}.`]),
     table([["node", "role", "state"], ...rows]),
@@ -62,5 +63,5 @@ function releaseText({
   readonly k8sd?: string | undefined;
   readonly kubernetes?: string | undefined;
 }) {
-  return `k8sd ${k8sd}${kubernetes === undefined ? "" : ` with Kubernetes ${kubernetes}`}`;
+  return oneLine(`k8sd ${k8sd}${kubernetes === undefined ? "" : ` with Kubernetes ${kubernetes}`}`);
 }

@@ -51,7 +51,8 @@ const notString =
 function scalar(text: string, indent: string): string {
   if (text === "" || notString.test(text)) return JSON.stringify(text);
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what needs escapes
-  if (/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\ufeff\u2028\u2029]/.test(text)) return JSON.stringify(text);
+  if (/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\ufeff\u2028\u2029\p{Bidi_Control}]/u.test(text))
+    return JSON.stringify(text);
   if (text.includes("\n")) return block(text, indent);
   const indicator = /^[,[\]{}#&*!|>'"%@`]|^[-?:](?: |$)|^(?:---|\.\.\.)(?: |$)|: |:$| #|^ | $/;
   return indicator.test(text) ? `'${text.replaceAll("'", "''")}'` : text;

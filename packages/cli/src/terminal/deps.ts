@@ -1,5 +1,12 @@
 import type { Readable } from "node:stream";
 
+export interface Terminal {
+  readonly columns: number;
+  readonly rows: number;
+  /** Writes control sequences, which `print` and `printError` show as text. */
+  control(text: string): void;
+}
+
 /** The process and the machine on which a command runs. */
 export interface CliDeps {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -11,9 +18,9 @@ export interface CliDeps {
   print(text: string): void;
   printError(text: string): void;
   /** The terminal that shows progress; undefined when stderr is redirected. */
-  errorTerminal(): { readonly columns: number } | undefined;
+  errorTerminal(): Terminal | undefined;
   /** The terminal that shows the output; undefined when stdout is redirected. */
-  terminal(): { readonly columns: number; readonly rows: number } | undefined;
+  terminal(): Terminal | undefined;
   /** Calls `listener` on Ctrl-C instead of ending the process, until the returned function is called. */
   onInterrupt(listener: () => void): () => void;
   exit(code: number): never;

@@ -1,7 +1,10 @@
 import { writeSync } from "node:fs";
 import { hostname } from "node:os";
 import { env } from "node:process";
-import type { CliDeps } from "./deps.ts";
+import type { CliDeps, Terminal } from "./deps.ts";
+
+const print = writer(1, () => process.stdout);
+const printError = writer(2, () => process.stderr);
 
 /** The real process and machine. */
 export const hostDeps: CliDeps = {
@@ -10,13 +13,10 @@ export const hostDeps: CliDeps = {
   uid: () => process.geteuid?.() ?? 0,
   hostname,
   stdin: () => process.stdin,
-  print: writer(1, () => process.stdout),
-  printError: writer(2, () => process.stderr),
-  errorTerminal: () => (process.stderr.isTTY ? { columns: process.stderr.columns || 80 } : undefined),
-  terminal: () => {
-    const { isTTY, columns, rows } = process.stdout;
-    return isTTY ? { columns: columns || 80, rows: rows || 24 } : undefined;
-  },
+  print,
+  printError,
+  errorTerminal: () => terminalOf(process.stderr, printError),
+  terminal: () => terminalOf(process.stdout, print),
   onInterrupt: (listener) => {
     process.on("SIGINT", listener);
     return () => process.off("SIGINT", listener);
@@ -24,6 +24,10 @@ export const hostDeps: CliDeps = {
   exit: (code) => process.exit(code),
   exec: (file, argv, env) => process.execve?.(file, argv, definedOnly(env)),
 };
+
+function terminalOf({ isTTY, columns, rows }: NodeJS.WriteStream, control: Terminal["control"]): Terminal | undefined {
+  return isTTY ? { columns: columns || 80, rows: rows || 24, control } : undefined;
+}
 
 /**
  * Writes to the file descriptor directly, because loading the streams of Node.js takes a tenth of a command's time. When a

@@ -1,9 +1,10 @@
 import type { OperationEvent } from "@k8sd/api-types";
+import type { Terminal } from "./deps.ts";
 
 export interface ProgressDeps {
   write(text: string): void;
   /** Undefined without a terminal. Then each finished step is one line, and no line is rewritten. */
-  readonly terminal: { readonly columns: number } | undefined;
+  readonly terminal: Pick<Terminal, "columns" | "control"> | undefined;
   now(): number;
 }
 
@@ -25,13 +26,14 @@ export function createProgress(deps: ProgressDeps): Progress {
   let timer: NodeJS.Timeout | undefined;
 
   function clear(): void {
-    if (deps.terminal !== undefined && current !== undefined) deps.write(clearLine);
+    if (current !== undefined) deps.terminal?.control(clearLine);
   }
 
   function draw(): void {
     if (deps.terminal === undefined || current === undefined) return;
     const line = stepLine({ ...current.event, elapsedMs: deps.now() - current.since });
-    deps.write(`${clearLine}${line.slice(0, Math.max(20, deps.terminal.columns - 1))}`);
+    deps.terminal.control(clearLine);
+    deps.write(line.slice(0, Math.max(20, deps.terminal.columns - 1)));
   }
 
   function close(): void {

@@ -17,11 +17,12 @@ function event(step: number, state: OperationEvent["state"], more: Partial<Opera
 
 function shown(events: readonly OperationEvent[], columns?: number): string {
   let text = "";
+  const write = (piece: string): void => {
+    text += piece;
+  };
   const progress = createProgress({
-    write: (piece) => {
-      text += piece;
-    },
-    terminal: columns === undefined ? undefined : { columns },
+    write,
+    terminal: columns === undefined ? undefined : { columns, control: write },
     now: () => 0,
   });
   for (const item of events) progress.show(item);

@@ -1,3 +1,4 @@
+import { excerpt } from "@k8sd/lib/excerpt.ts";
 import type { Node } from "./resources.ts";
 
 export interface Readiness {
@@ -17,8 +18,8 @@ export function nodeReadiness(name: string, { status }: Node): Readiness {
   if (ready?.status === "True") return { ok: true, reason: "KubeletReady", message: `node ${name} is Ready` };
   return {
     ok: false,
-    reason: ready?.reason ?? "NotRegistered",
-    message: `node ${name} is not Ready: ${ready?.message ?? "its kubelet has not reported yet"}`,
+    reason: excerpt(ready?.reason ?? "NotRegistered"),
+    message: `node ${name} is not Ready: ${excerpt(ready?.message ?? "its kubelet has not reported yet")}`,
   };
 }
 

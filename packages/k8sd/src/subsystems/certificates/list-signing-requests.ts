@@ -1,4 +1,5 @@
 import type { SigningRequest } from "@k8sd/api-types";
+import { excerpt } from "@k8sd/lib/excerpt.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { type CertificateSigningRequest, certificateSigningRequests } from "../../core/kube/resources.ts";
 
@@ -8,7 +9,7 @@ export async function listSigningRequests(
 ): Promise<SigningRequest[]> {
   const { items } = await kube.list(certificateSigningRequests, { pageSize: 500, signal });
   return items.map(({ metadata, spec, status }) => ({
-    name: metadata?.name ?? "",
+    name: excerpt(metadata?.name ?? ""),
     signer: spec?.signerName ?? "",
     username: spec?.username ?? "",
     ...stateOf(status),
@@ -18,7 +19,7 @@ export async function listSigningRequests(
 function stateOf(status: CertificateSigningRequest["status"]): Pick<SigningRequest, "state" | "reason"> {
   const { certificate, conditions = [] } = status ?? {};
   const refusal = conditions.find(({ type }) => type === "Denied" || type === "Failed");
-  if (refusal !== undefined) return { state: "refused", reason: refusal.message };
+  if (refusal !== undefined) return { state: "refused", reason: refusal.message && excerpt(refusal.message) };
   if (certificate) return { state: "signed" };
   return { state: conditions.some(({ type }) => type === "Approved") ? "approved" : "pending" };
 }

@@ -1,3 +1,4 @@
+import { excerpt } from "@k8sd/lib/excerpt.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { isStopped, nodeReadiness } from "../../core/kube/node-readiness.ts";
 import { apiServices, events, type Node, nodes, type Pod, pods } from "../../core/kube/resources.ts";
@@ -68,7 +69,7 @@ function problemOf(name: string, node: Node): string | undefined {
   const { ok, message } = nodeReadiness(name, node);
   if (!ok) return message;
   const unmet = node.metadata?.annotations?.[conditionsAnnotation];
-  return unmet === undefined ? undefined : `on ${name}: ${unmet.split("\n").join(" ")}`;
+  return unmet === undefined ? undefined : `on ${name}: ${excerpt(unmet)}`;
 }
 
 const pressures: ReadonlyMap<string, string> = new Map([
@@ -84,7 +85,7 @@ function pressuresOf({ metadata, status }: Node): readonly string[] {
 }
 
 function apiServiceProblem({ name, why }: { readonly name: string; readonly why: string }): string {
-  return `deleted namespaces stay until ${name} has its server again (${why}). If it will not come back, run 'k8s kubectl delete apiservice ${name}'`;
+  return `deleted namespaces stay until ${name} has its server again (${excerpt(why)}). If it will not come back, run 'k8s kubectl delete apiservice ${name}'`;
 }
 
 /** Also true while volumes are mounted, so that only an event proves a problem. */
@@ -103,5 +104,5 @@ async function sandboxProblem(pod: Pod, kube: KubeClient, signal: AbortSignal): 
   // The runtime's own words come after the sandbox's ID.
   const why = message.replace(/^.*sandbox "[0-9a-f]+": /s, "");
   const node = pod.spec?.nodeName ?? "its node";
-  return [`Pod ${namespace}/${name} does not start on ${node}: ${why}`];
+  return [`Pod ${namespace}/${name} does not start on ${node}: ${excerpt(why)}`];
 }

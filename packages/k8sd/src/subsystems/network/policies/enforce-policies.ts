@@ -1,4 +1,5 @@
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { excerpt } from "@k8sd/lib/excerpt.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
@@ -188,7 +189,7 @@ function notApplied(why: string, remedy: string): Notice {
 }
 
 function refusedNotice(refused: readonly RefusedPolicy[]): Notice {
-  const list = refused.map(({ name, reason }) => `${name} (${reason})`).join(", ");
+  const list = excerpt(refused.map(({ name, reason }) => `${name} (${excerpt(reason, 200)})`).join(", "));
   const message = `On this node, these NetworkPolicies allow nothing, because their rules cannot be applied: ${list}. Change them. All others are in effect.`;
   return { reason: "PolicyRefused", message, harmless: true };
 }

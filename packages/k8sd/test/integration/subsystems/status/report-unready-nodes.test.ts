@@ -37,6 +37,27 @@ describe("cluster conditions on control planes", () => {
     expect(await look("False")).toEqual([]);
   });
 
+  test("quote only one line of limited length from what kubelets and users write", async () => {
+    await using other = await startApiServer();
+    using client = createKubeClient(other.kubeconfig);
+    const text = `a\u001b[2J\nb\u0007${"c".repeat(100_000)}`;
+    const annotations = { "k8sd.io/unmet-conditions": text };
+    other.put("/api/v1/nodes/w1", { metadata: { name: "w1", annotations }, status: ready } as object);
+    const conditions = [{ type: "Ready", status: "False", message: text }];
+    other.put("/api/v1/nodes/w2", { metadata: { name: "w2" }, status: { conditions } } as object);
+    const status = { conditions: [{ type: "PodReadyToStartContainers", status: "False" }] };
+    other.put("/api/v1/pods/web", { metadata: { name: "web", namespace: "shop", uid: "u1" }, status } as object);
+    other.put("/api/v1/namespaces/shop/events/e1", { metadata: { name: "e1" }, message: text } as object);
+    const own = createNotices();
+    const check = reportUnreadyNodes({ name: "n1", notices: own, kube: async () => client });
+    await check.reconcile(signal);
+    await check.reconcile(signal);
+    expect(own.all().map(({ message }) => message.replaceAll(/c{900,1000}…/g, "…"))).toEqual([
+      "on w1: a [2J b …; node w2 is not Ready: a [2J b …",
+      "Pod shop/web does not start on its node: a [2J b …",
+    ]);
+  });
+
   test("report lasting faults of nodes, Pods and servers until they are solved", async () => {
     const check = reportUnreadyNodes({ name: "n1", notices, kube: async () => kube });
     const unready = { conditions: [{ type: "Ready", status: "False", message: "no runtime" }] };
