@@ -33,7 +33,7 @@ $common/$1/"*) return 0 ;; esac
 # k8sd creates these directories, and users may put their files there too.
 is_shared() {
   case $1 in
-    args | args/conf.d | etc | images | layers | lock | var | var/lib | var/log) ;;
+    args | args/conf.d | etc | images | layers | lock | var | var/lib | var/log | var/log/audit) ;;
     var/lib/etcd | var/lib/k8s-datastore | var/lib/k8sd | var/lib/k8sd/dns | var/lib/k8sd/state) ;;
     var/lib/k8s-datastore.before-epoch-*/*) false ;;
     var/lib/k8s-datastore.before-epoch-*) ;;
@@ -59,6 +59,7 @@ is_own_file() {
     args/conf.d/auth-token-webhook.conf | args/conf.d/authorization.yaml | args/conf.d/authorization-webhook.conf) ;;
     args/conf.d/k8sd-authentication.yaml) ;;
     args/conf.d/kubelet.yaml | args/conf.d/k8s-apiserver-proxy.json) ;;
+    args/conf.d/k8sd-audit-policy.yaml | var/log/audit/audit.log | var/log/audit/audit-*.log) ;;
     # The installation copied these, and users may have changed them since.
     etc/* | images/*) cmp -s "$SNAP/$1" "$common/$1" ;;
     args/*.* | *.yaml | *.yml) false ;;

@@ -137,6 +137,9 @@ const purposes: Keys<NodeFiles> = {
   cniConf: "configuration of the Pod network",
   cniBin: "network plugins",
   cniState: "addresses of Pods",
+  configurations: "ready-made files for arguments of the components",
+  auditPolicy: "policy of the [audit log](../hardening.md#audit-log)",
+  auditLogs: "the audit log of kube-apiserver",
   podLogs: "logs of Pods",
   containerLogs: "links to the logs of containers",
   containerd: {

@@ -258,6 +258,42 @@ export const configKeys = {
     meaning: "`CLAIM=VALUE` pairs that each token must have",
   },
 
+  "security.reserve-resources": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    hidden: true,
+    meaning: "[reserve](../hardening.md#reserved-resources) memory, CPU and process IDs for the node's own services",
+  },
+  "security.limit-pod-pids": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    hidden: true,
+    meaning: "limit each Pod to half of the machine's [process IDs](../hardening.md#process-ids)",
+  },
+  "security.deny-external-ips": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    hidden: true,
+    meaning: "reject new [`externalIPs`](../hardening.md#external-ips-of-services) in Services",
+  },
+  "security.audit-log": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    hidden: true,
+    meaning:
+      "let kube-apiserver write a small [audit log](../hardening.md#audit-log); the profile `cis` always has one",
+  },
+  "security.profile": {
+    type: "string",
+    default: "none",
+    hidden: true,
+    meaning: "`cis` applies the settings that the [CIS Kubernetes Benchmark](../hardening.md#the-profile-cis) scores",
+  },
+
   "cloud-provider": {
     type: "string",
     stored: "kubelet.cloud-provider",

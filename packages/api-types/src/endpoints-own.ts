@@ -20,6 +20,7 @@ import * as operation from "./operation.ts";
 import * as purge from "./purge.ts";
 import * as recovery from "./recovery.ts";
 import type { EndpointName } from "./routes.ts";
+import { securityReport } from "./security.ts";
 import * as snapshots from "./snapshots.ts";
 import { stopStartRequest, stopStartResponse } from "./stop-start.ts";
 import * as upgrade from "./upgrade.ts";
@@ -331,6 +332,8 @@ export const ownEndpoints = {
     response: ceph.connectCephResponse,
   }),
 
+  /** Compares this node with the CIS Kubernetes Benchmark. */
+  securityCheck: endpoint({ access: "trusted", response: securityReport }),
   /** Security-relevant actions through this node. */
   audit: endpoint({
     access: "trusted",

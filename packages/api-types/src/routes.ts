@@ -119,6 +119,7 @@ export const routes = {
   purgeFeatures: { method: "POST", path: "/1.0/k8sd/features/purge" },
   connectCeph: { method: "POST", path: "/1.0/k8sd/ceph" },
 
+  securityCheck: { method: "GET", path: "/1.0/k8sd/security/check" },
   audit: { method: "GET", path: "/1.0/k8sd/audit" },
 
   agentApiStatus: { method: "GET", path: "/1.0/k8sd/agent-api" },

@@ -32,6 +32,7 @@ import { recoverCommand } from "./commands/recover.ts";
 import { refreshCertsCommand } from "./commands/refresh-certs.ts";
 import { removeNodeCommand } from "./commands/remove-node.ts";
 import { revokeTokenCommand } from "./commands/revoke-token.ts";
+import { securityCommand } from "./commands/security.ts";
 import { setCommand } from "./commands/set.ts";
 import { setAddressCommand } from "./commands/set-address.ts";
 import { snapshotCommand } from "./commands/snapshot.ts";
@@ -114,6 +115,7 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "inspect", create: inspectCommand },
       { name: "operations", create: operationsCommand },
       { name: "audit", create: auditCommand },
+      { name: "security", create: securityCommand },
       { name: "agent-api", create: agentApiCommand },
     ],
   },

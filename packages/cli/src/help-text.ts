@@ -65,6 +65,7 @@ Management:
                                         follow or cancel it
   audit [options]                       Show who changed the cluster through
                                         this node
+  security [options]                    Check the security of this node
   agent-api [options]                   Manage this node's cluster over the
                                         network as one object
 

@@ -42,6 +42,7 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   "images-import": ["images", "import", "/media/shop.tar"],
   "images-list": ["images", "list"],
   operations: ["operations"],
+  "security-check": ["security", "check"],
   audit: ["audit"],
   "agent-api-status": ["agent-api", "status"],
 };

@@ -274,6 +274,22 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
   removeImages: {},
   imageArchive: "",
   reportImages: { archives: [] },
+  securityCheck: {
+    benchmark: "CIS Kubernetes Benchmark 1.12",
+    node: "n1",
+    checks: [
+      { id: "1.2.8", title: "RBAC is on", scored: true, status: "pass", detail: "Node,RBAC", fix: [] },
+      {
+        id: "1.4.2",
+        title: "kube-scheduler listens only on loopback",
+        scored: true,
+        status: "fail",
+        detail: "--bind-address is not set",
+        fix: ["sudo k8s set security.profile=cis"],
+      },
+    ],
+    notes: [],
+  },
   audit: {
     entries: [
       {

@@ -18,6 +18,7 @@ import { createMembership } from "../subsystems/membership/membership.ts";
 import { createNetwork } from "../subsystems/network/network.ts";
 import { createRecovery } from "../subsystems/recovery/recovery.ts";
 import { createRepair } from "../subsystems/repair/repair.ts";
+import { createSecurity } from "../subsystems/security/security.ts";
 import { createStatus } from "../subsystems/status/status.ts";
 import { createStopStart } from "../subsystems/stop-start/stop-start.ts";
 import { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
@@ -61,6 +62,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   add("address", createAddress, { recovery });
   add("backup", createBackup);
   add("repair", createRepair);
+  add("security", createSecurity);
   const status = add("status", createStatus, { network, datastore }).api;
   const upgrade = add("upgrade", createUpgrade, { status }).api;
   const operations = createOperationsApi(core, membership.join.cancel);

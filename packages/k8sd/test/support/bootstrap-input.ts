@@ -43,6 +43,7 @@ export function aPreparation(options: {
         appArmor: false,
         oomScoreAdjustable: false,
         conntrackWritable: false,
+        size: { memoryBytes: 4 * 1024 ** 3, cpus: 2, tasks: 32_768 },
         mtus: {},
       },
       kubernetes: options.kubernetes,

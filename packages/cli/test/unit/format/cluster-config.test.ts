@@ -57,6 +57,7 @@ gateway:
       network: { enabled: true, "kube-proxy-enabled": true },
       "metrics-server": {},
       oidc: {},
+      security: {},
     });
   });
 
@@ -102,6 +103,7 @@ test("k8s set prints the changed keys", async () => {
       gateway: {},
       "metrics-server": {},
       oidc: {},
+      security: {},
       annotations: { a: "-" },
     },
   });

@@ -40,6 +40,7 @@ export interface NodeSpec {
     readonly cloudProvider: string | undefined;
     readonly taints: readonly string[];
   };
+  readonly security: SecuritySpec;
   /** The user's extra arguments by component: a value sets, null deletes. */
   readonly extraArgs: Readonly<Record<string, Readonly<Record<string, string | null>>>>;
   /** The user's files by name, for arguments that refer to them. */
@@ -62,6 +63,15 @@ export interface OidcSpec {
   readonly "groups-claim": string;
   readonly "groups-prefix": string;
   readonly "required-claims": readonly string[];
+}
+
+/** The `security` keys of the cluster's configuration. */
+export interface SecuritySpec {
+  readonly "reserve-resources": boolean;
+  readonly "limit-pod-pids": boolean;
+  readonly "deny-external-ips": boolean;
+  readonly "audit-log": boolean;
+  readonly profile: string;
 }
 
 export interface Signing {
@@ -114,6 +124,13 @@ export interface MachineFacts {
    * the kernel module is loaded.
    */
   readonly conntrackWritable: boolean;
+  /** As kubelet measures it, at the start of k8sd; 0 for an unknown figure. */
+  readonly size: {
+    readonly memoryBytes: number;
+    readonly cpus: number;
+    /** The kernel's limit of processes and threads. */
+    readonly tasks: number;
+  };
   /** Largest packet of the interface with this address. */
   readonly mtus: Readonly<Record<string, number>>;
 }

@@ -12,6 +12,7 @@ const { authTokenWebhook, authorizationConfig, authorizationWebhook, kubeletConf
 /** Files that k8sd itself writes to the same directory. */
 const ours: ReadonlySet<string> = new Set(
   [
+    paths.auditPolicy,
     authTokenWebhook,
     paths.authenticationConfig,
     authorizationConfig,

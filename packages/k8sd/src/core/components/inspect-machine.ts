@@ -10,10 +10,11 @@ const capSysResource = 1n << 24n;
 /** Reads the facts about the machine at the start of k8sd. `root` differs from "/" only in tests. */
 export async function inspectMachine(root = "/"): Promise<MachineFacts> {
   const at = (path: string) => join(root, path);
-  const [systemd, appArmor, status] = await Promise.all([
+  const [systemd, appArmor, status, size] = await Promise.all([
     exists(at("run/systemd/system")),
     readTextOrEmpty(at("sys/module/apparmor/parameters/enabled")),
     readTextOrEmpty(at("proc/self/status")),
+    readSize(at("proc")),
   ]);
   /** An address keeps its value while it is gone. */
   const mtus: Record<string, number> = {};
@@ -22,6 +23,7 @@ export async function inspectMachine(root = "/"): Promise<MachineFacts> {
     systemd,
     appArmor: appArmor.trim() === "Y",
     oomScoreAdjustable: effective !== undefined && (BigInt(`0x${effective}`) & capSysResource) !== 0n,
+    size,
     get conntrackWritable() {
       const files = ["proc/sys/net/netfilter/nf_conntrack_max", "sys/module/nf_conntrack/parameters/hashsize"];
       return files.every((file) => isWritable(at(file)));
@@ -29,6 +31,21 @@ export async function inspectMachine(root = "/"): Promise<MachineFacts> {
     get mtus() {
       return Object.assign(mtus, readMtus(at("sys/class/net")));
     },
+  };
+}
+
+async function readSize(proc: string): Promise<MachineFacts["size"]> {
+  const read = (file: string) => readTextOrEmpty(join(proc, file));
+  const [memory, stat, pids, threads] = await Promise.all([
+    read("meminfo"),
+    read("stat"),
+    read("sys/kernel/pid_max"),
+    read("sys/kernel/threads-max"),
+  ]);
+  return {
+    memoryBytes: Number(/^MemTotal:\s*(\d+) kB$/m.exec(memory)?.[1] ?? 0) * 1024,
+    cpus: stat.match(/^cpu\d+ /gm)?.length ?? 0,
+    tasks: Math.min(Number(pids), Number(threads)),
   };
 }
 

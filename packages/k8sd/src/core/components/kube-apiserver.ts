@@ -4,6 +4,8 @@ import { isLoopback } from "@k8sd/lib/ip.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import { stringify } from "yaml";
 import { parseKubeconfig } from "../kube/kubeconfig.ts";
+import { withAdmissionPlugins } from "./admission.ts";
+import { auditLog } from "./audit-log.ts";
 import { authenticationArguments, authenticationConfig, serviceAccountIssuer } from "./authentication.ts";
 import { authorizationArguments } from "./authorization.ts";
 import { cipherSuites, pkiFiles, replacementMarks } from "./certificates.ts";
@@ -22,7 +24,8 @@ function render(node: NodeSpec) {
   const pki = pkiFiles(paths);
   const marks = replacementMarks(paths);
   const address = node.addresses[0];
-  const service = componentService(node, {
+  const audit = auditLog(node);
+  const service = componentService(withAdmissionPlugins(node), {
     name: "kube-apiserver",
     description: "Kubernetes API server",
     after: ["k8s-datastore", "etcd"],
@@ -35,10 +38,10 @@ function render(node: NodeSpec) {
       "--advertise-address": address === undefined || isLoopback(address) ? undefined : address,
       "--allow-privileged": "true",
       "--anonymous-auth": "false",
+      ...audit.args,
       ...authenticationArguments(node),
       ...authorizationArguments(node),
       "--client-ca-file": pki.clientCa.crt,
-      "--enable-admission-plugins": "NodeRestriction",
       ...datastoreArguments(node),
       "--kubelet-certificate-authority": pki.ca.crt,
       "--kubelet-client-certificate": pki.apiserverKubeletClient.crt,
@@ -54,6 +57,7 @@ function render(node: NodeSpec) {
       "--requestheader-group-headers": "X-Remote-Group",
       "--requestheader-username-headers": "X-Remote-User",
       "--secure-port": String(node.securePort),
+      "--service-account-extend-token-expiration": node.security.profile === "cis" ? "false" : undefined,
       "--service-account-issuer": serviceAccountIssuer,
       "--service-account-key-file": pki.serviceAccountKey,
       "--service-account-signing-key-file": pki.serviceAccountKey,
@@ -64,6 +68,7 @@ function render(node: NodeSpec) {
       "--tls-private-key-file": pki.apiserver.key,
     },
     files: [
+      ...audit.files,
       // Authenticates bearer tokens that kube-apiserver does not know.
       { path: paths.authTokenWebhook, content: webhook(node, "k8s-token-auth-service", "webhook"), mode: 0o600 },
       // Authorizes certificates of nodes that are not members.
@@ -78,7 +83,7 @@ function render(node: NodeSpec) {
   });
   return {
     service,
-    directories: [{ path: paths.confD, mode: 0o700 }],
+    directories: [{ path: paths.confD, mode: 0o700 }, ...audit.directories],
   };
 }
 

@@ -23,6 +23,7 @@ function render(node: NodeSpec) {
       // As kube-scheduler does by default. Otherwise it exits again and again after a boot, until kube-apiserver answers.
       "--authentication-tolerate-lookup-failure": "true",
       "--authorization-kubeconfig": paths.kubeconfig.controller,
+      "--bind-address": node.security.profile === "cis" ? node.loopback : undefined,
       "--cloud-provider": node.kubelet.cloudProvider,
       ...signingArguments(node),
       // The same directory as kubelet's. The default is below /usr, which is read-only on many hosts.

@@ -12,6 +12,7 @@ function render(node: NodeSpec) {
     args: {
       "--authentication-kubeconfig": kubeconfig,
       "--authorization-kubeconfig": kubeconfig,
+      "--bind-address": node.security.profile === "cis" ? node.loopback : undefined,
       "--kubeconfig": kubeconfig,
       "--leader-elect-lease-duration": "30s",
       "--leader-elect-renew-deadline": "15s",

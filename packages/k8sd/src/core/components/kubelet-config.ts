@@ -3,6 +3,7 @@ import { stringify } from "yaml";
 import type { Paths } from "../host/paths.ts";
 import { cipherSuites, pkiFiles } from "./certificates.ts";
 import type { NodeSpec } from "./component.ts";
+import { podPidsLimit, reservedResources } from "./resource-limits.ts";
 
 /**
  * Flags whose defaults k8sd writes to the file. A user's null removes the field; a user's value stays a flag, which
@@ -19,6 +20,8 @@ const fieldOfFlag: Readonly<Record<string, string>> = {
   "--eviction-hard": "evictionHard",
   "--fail-cgroupv1": "failCgroupV1",
   "--fail-swap-on": "failSwapOn",
+  "--kube-reserved": "kubeReserved",
+  "--pod-max-pids": "podPidsLimit",
   "--read-only-port": "readOnlyPort",
   "--register-with-taints": "registerWithTaints",
   "--resolv-conf": "resolvConf",
@@ -31,7 +34,7 @@ const fieldOfFlag: Readonly<Record<string, string>> = {
 
 /** The KubeletConfiguration of a node, as YAML with keys in the order below. */
 export function renderKubeletConfig(node: NodeSpec): string {
-  const { paths, kubelet, machine } = node;
+  const { paths, kubelet, machine, security } = node;
   const pki = pkiFiles(paths);
   const fields: Record<string, unknown> = {
     "authentication.anonymous": { enabled: false },
@@ -55,11 +58,14 @@ export function renderKubeletConfig(node: NodeSpec): string {
     failSwapOn: false,
     healthzBindAddress: node.loopback,
     healthzPort: 10248,
+    kubeReserved: reservedResources(node),
     podLogsDir: paths.podLogs,
+    podPidsLimit: security["limit-pod-pids"] ? podPidsLimit(node) : undefined,
     readOnlyPort: 0,
     registerWithTaints:
       kubelet.taints.length === 0 ? undefined : kubelet.taints.flatMap((text) => parseTaint(text) ?? []),
     resolvConf: paths.resolvConf,
+    seccompDefault: security.profile === "cis" || undefined,
     serializeImagePulls: false,
     tlsCertFile: pki.kubelet.crt,
     tlsCipherSuites: [...cipherSuites],
@@ -70,6 +76,8 @@ export function renderKubeletConfig(node: NodeSpec): string {
     const field = fieldOfFlag[flag];
     if (value === null && field !== undefined) delete fields[field];
   }
+  // kubelet uses the profile when either the flag or the field is true.
+  if (node.extraArgs.kubelet?.["--seccomp-default"] !== undefined) delete fields.seccompDefault;
   const document = { apiVersion: "kubelet.config.k8s.io/v1beta1", kind: "KubeletConfiguration", ...nest(fields) };
   // kubelet reads YAML 1.1, where unquoted yes, on and 1:20 are not strings.
   return stringify(document, { version: "1.1" });

@@ -216,6 +216,11 @@ const taints: Rule = ({ kubelet }) =>
       ),
     );
 
+const securityProfile: Rule = ({ security: { profile } }) =>
+  !profile || ["none", "cis"].includes(profile)
+    ? []
+    : [problem("security.profile", "security.profile must be one of: none, cis", "Use cis or none.", profile)];
+
 const rules: readonly Rule[] = [
   cidrSyntax("pod-cidr", "pod CIDR"),
   cidrSyntax("service-cidr", "service CIDR"),
@@ -242,6 +247,7 @@ const rules: readonly Rule[] = [
   ingressProblems,
   oidcProblems,
   encryptionProblems,
+  securityProfile,
 ];
 
 type Span = Pick<Cidr, "family" | "first" | "last" | "text">;

@@ -30,7 +30,7 @@ export function nodeDirectories(paths: Paths) {
     confD: {
       path: paths.confD,
       files:
-        /^(auth-token-webhook\.conf|authorization(\.yaml|-webhook\.conf)|(kubelet|k8sd-authentication)\.yaml|k8s-apiserver-proxy\.json)$/,
+        /^(auth-token-webhook\.conf|authorization(\.yaml|-webhook\.conf)|(kubelet|k8sd-audit-policy|k8sd-authentication)\.yaml|k8s-apiserver-proxy\.json)$/,
     },
     kubernetes: { path: paths.kubernetes, files: /^(admin|controller|scheduler|proxy|kubelet)\.conf$/ },
     pki: { path: paths.pki, subdirectories: /^etcd$/ },
@@ -48,6 +48,7 @@ export function nodeDirectories(paths: Paths) {
       files: /_(state|checkpoint)$|^\.\d+$/,
     },
     podLogs: { path: paths.podLogs, subdirectories: /^[^_]+_[^_]+_[\da-f-]{32,36}$/ },
+    auditLogs: { path: paths.auditLogs, files: /^audit(-[\dT.-]+)?\.log$/ },
     containerLogs: { path: paths.containerLogs },
     cniBin: { path: paths.cniBin, files: async (path) => unfinishedPlugin.test(path) || isOwnPlugin(path) },
     cniState: { path: paths.cniState, subdirectories: /^(networks|results)$/ },

@@ -43,6 +43,8 @@ export function createPaths(options: PathsOptions) {
     runService: join(snap, "bin/run-service"),
     /** Type definitions that features bring to the Kubernetes API. */
     manifests: join(snap, "manifests"),
+    /** Ready-made files for arguments of the components. */
+    configurations: join(snap, "etc/configurations"),
 
     state,
     controlSocket: join(state, "control.socket"),
@@ -80,6 +82,8 @@ export function createPaths(options: PathsOptions) {
     authenticationConfig: join(args, "conf.d/k8sd-authentication.yaml"),
     authorizationConfig: join(args, "conf.d/authorization.yaml"),
     authorizationWebhook: join(args, "conf.d/authorization-webhook.conf"),
+    auditPolicy: join(args, "conf.d/k8sd-audit-policy.yaml"),
+    auditLogs: join(snapCommon, "var/log/audit"),
     /** Records which settings k8sd wrote into the files of each service; the others are the user's. */
     appliedArgs: join(lock, "applied-args"),
     /** Written by `run-service`: the settings that each service was started with. */

@@ -69,6 +69,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): NodeSpec {
       cloudProvider: config.kubelet["cloud-provider"] || undefined,
       taints: role === "control-plane" ? (config.kubelet["control-plane-taints"] ?? []) : [],
     },
+    security: config.security,
     extraArgs: mergeExtraArgs(clusterArguments(config), definedOnly(nodeConfig.extraArgs)),
     extraConfigFiles: nodeConfig.extraFiles,
     extraContainerdConfig: nodeConfig.containerdConfig,

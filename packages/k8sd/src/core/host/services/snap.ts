@@ -31,8 +31,8 @@ const queryMs = 30_000;
 interface Listed {
   readonly enabled: boolean;
   readonly active: boolean;
-  /** What systemd knows about a service that has crashed. */
-  readonly crashes: Omit<ServiceStatus, "state">;
+  /** Its process, and what systemd knows about a service that has crashed. */
+  readonly facts: Omit<ServiceStatus, "state">;
 }
 
 /** Runs the services that the snap declares. snapd owns their units; the argument files are the usual ones. */
@@ -51,9 +51,9 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
     const { stdout } = await deps.run(argv, { signal, timeoutMs: queryMs });
     return parseUnits(stdout).map((unit) => {
       if (unit.LoadState === "not-found") return undefined;
-      const { state: _state, ...facts } = unitStatus(unit);
-      const crashes = facts.restarts ? facts : {};
-      return { enabled: unit.UnitFileState === "enabled", active: unit.ActiveState === "active", crashes };
+      const { state: _state, ...all } = unitStatus(unit);
+      const facts = all.restarts ? all : all.pid === undefined ? {} : { pid: all.pid };
+      return { enabled: unit.UnitFileState === "enabled", active: unit.ActiveState === "active", facts };
     });
   }
 
@@ -119,9 +119,9 @@ export function createSnapServices(options: SnapOptions, deps: SnapDeps): Servic
 
   function statusOf(found: Listed | undefined): ServiceStatus {
     if (found === undefined) return { state: "stopped", reason: "not installed" };
-    if (found.active) return { state: "running", ...found.crashes };
+    if (found.active) return { state: "running", ...found.facts };
     if (!found.enabled) return { state: "stopped" };
-    return { state: "failed", reason: "it is enabled but does not run", ...found.crashes };
+    return { state: "failed", reason: "it is enabled but does not run", ...found.facts };
   }
 
   return {

@@ -121,7 +121,7 @@ function componentOf(node: LocalNode, service: string): ComponentSpec {
 }
 
 /** What k8sd itself works with; the rest is for the services alone. */
-function usedByMember({ spec }: LocalNode): Omit<NodeSpec, "kubelet" | "extraArgs" | "oidc"> {
-  const { kubelet: _kubelet, extraArgs: _args, oidc: _oidc, ...used } = spec;
+function usedByMember({ spec }: LocalNode): Omit<NodeSpec, "kubelet" | "extraArgs" | "oidc" | "security"> {
+  const { kubelet: _kubelet, extraArgs: _args, oidc: _oidc, security: _security, ...used } = spec;
   return used;
 }

@@ -156,9 +156,8 @@ export function createLeaveExecutors(
 async function filledDirectories(paths: Paths, volumes = paths.rawfileStorage): Promise<readonly string[]> {
   const { containerd, datastore, etcd, kubeletRoot, pki, podLogs } = paths;
   const shared = [paths.kubernetes, paths.confD, containerd.configDir, paths.cniConf, paths.cniBin];
-  const all = [
-    ...new Set([containerd.rootDir, kubeletRoot, datastore, etcd, pki, podLogs, ...shared, volumes, paths.snapshots]),
-  ];
+  const own = [containerd.rootDir, kubeletRoot, datastore, etcd, pki, podLogs, paths.auditLogs];
+  const all = [...new Set([...own, ...shared, volumes, paths.snapshots])];
   const found = await Promise.all(all.map(hasContent));
   const backups = (await namesIn(dirname(datastore)).catch(() => [])).filter((name) =>
     name.startsWith(`${basename(datastore)}.before-`),

@@ -90,6 +90,7 @@ describe("inspectMachine", () => {
       appArmor: false,
       oomScoreAdjustable: false,
       conntrackWritable: false,
+      size: { memoryBytes: 0, cpus: 0, tasks: 0 },
       mtus: {},
     });
   });
@@ -100,12 +101,17 @@ describe("inspectMachine", () => {
       "sys/module/nf_conntrack/parameters/hashsize": "1\n",
       "proc/self/status": "Name:\tx\nCapEff:\t000001ffffffffff\n",
       "proc/sys/net/netfilter/nf_conntrack_max": "1\n",
+      "proc/meminfo": "MemTotal:        4000000 kB\nMemFree:          100 kB\n",
+      "proc/stat": "cpu  2 0 2\ncpu0 1 0 1\ncpu1 1 0 1\nintr 5\n",
+      "proc/sys/kernel/pid_max": "4194304\n",
+      "proc/sys/kernel/threads-max": "30000\n",
     };
     expect(await machine(files, ["run/systemd/system"])).toEqual({
       systemd: true,
       appArmor: true,
       oomScoreAdjustable: true,
       conntrackWritable: true,
+      size: { memoryBytes: 4_096_000_000, cpus: 2, tasks: 30_000 },
       mtus: {},
     });
   });

@@ -31,6 +31,7 @@ const deprecatedButNeeded = [
 const nodes: readonly NodeSpec[] = [
   aNode({
     hostname: "machine",
+    security: { ...aNode().security, profile: "cis" },
     kubelet: { ...aNode().kubelet, cloudProvider: "external" },
     machine: { ...aNode().machine, conntrackWritable: false },
   }),

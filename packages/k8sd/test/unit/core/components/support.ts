@@ -1,4 +1,6 @@
 import type { NodeSpec } from "../../../../src/core/components/component.ts";
+import { applyDefaults } from "../../../../src/core/config/defaults.ts";
+import { emptyClusterConfig } from "../../../../src/core/config/types.ts";
 import { createPaths } from "../../../../src/core/host/paths.ts";
 
 export const paths = createPaths({ root: "/", snap: "/snap/k8s/current", snapCommon: "/var/snap/k8s/common" });
@@ -26,6 +28,7 @@ export function aNode(over: Partial<NodeSpec> = {}): NodeSpec {
     datastore: { engine: "sqlite", endpoints: ["https://127.0.0.1:2379"], clientPort: 2379 },
     signing: { ca: true, clientCa: true },
     kubelet: { clusterDomain: "cluster.local", clusterDns: "10.152.183.10", cloudProvider: undefined, taints: [] },
+    security: applyDefaults(emptyClusterConfig()).security,
     extraArgs: {},
     extraConfigFiles: {},
     extraContainerdConfig: {},
@@ -35,6 +38,7 @@ export function aNode(over: Partial<NodeSpec> = {}): NodeSpec {
       appArmor: true,
       oomScoreAdjustable: true,
       conntrackWritable: true,
+      size: { memoryBytes: 4 * 1024 ** 3, cpus: 2, tasks: 32_768 },
       mtus: {},
     },
     ...over,

@@ -205,7 +205,7 @@ describe("the user-facing configuration", () => {
   test("has all sections in the contract's order, with an undecided kube-proxy", () => {
     const shown = toUserFacing(clusterConfig.parse({}));
     expect(JSON.stringify(shown)).toBe(
-      '{"network":{"kube-proxy-enabled":null},"dns":{},"ingress":{},"load-balancer":{},"local-storage":{},"gateway":{},"metrics-server":{},"oidc":{}}',
+      '{"network":{"kube-proxy-enabled":null},"dns":{},"ingress":{},"load-balancer":{},"local-storage":{},"gateway":{},"metrics-server":{},"oidc":{},"security":{}}',
     );
   });
 
@@ -235,6 +235,7 @@ describe("the user-facing configuration", () => {
         gateway: { enabled: true },
         "metrics-server": { enabled: false },
         oidc: { issuer: "https://id.example", "client-id": "k8s" },
+        security: { "audit-log": false, profile: "cis" },
         "cloud-provider": "external",
         annotations: { a: "b" },
       },

@@ -31,6 +31,7 @@ for unit; do
   service=\${unit#snap.k8s_two.}
   case $service in kubelet.service | containerd.service) load=loaded ;; *) load=not-found ;; esac
   read -r startup current 2>/dev/null <\${service%.service} || { startup=disabled current=inactive; }
+  [ ! -e pid ] || echo MainPID=4711
   printf 'LoadState=%s\\nUnitFileState=%s\\nActiveState=%s\\n\\n' $load $startup $current
 done
 `;
@@ -133,4 +134,10 @@ test("a service that the snap does not declare counts as stopped and cannot be s
     remedy: expect.stringContaining("Install the snap"),
   });
   expect(await calls()).toEqual([]);
+});
+
+test("reports the process of a service that has never crashed", async () => {
+  await services.start("kubelet", signal);
+  await writeFile(join(host.root, "pid"), "");
+  expect(await services.status("kubelet", signal)).toEqual({ state: "running", pid: 4711 });
 });

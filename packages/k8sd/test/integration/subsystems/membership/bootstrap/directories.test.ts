@@ -45,7 +45,13 @@ function aNode(config: object = {}) {
       { name: "eth0", addresses: [{ address: "192.0.2.10", family: 4, prefix: 24, internal: false }] },
     ],
   };
-  const machine = { systemd: false, appArmor: false, oomScoreAdjustable: false, conntrackWritable: false };
+  const machine = {
+    systemd: false,
+    appArmor: false,
+    oomScoreAdjustable: false,
+    conntrackWritable: false,
+    size: { memoryBytes: 4 * 1024 ** 3, cpus: 2, tasks: 32_768 },
+  };
   const network = { inUse: [], nameServers: { usable: [], unusable: [], settings: [] } };
   const { input } = prepareBootstrap(
     { name: "n1", address: "", config },

@@ -124,6 +124,7 @@ describe("what a worker asks for", () => {
     systemd: true,
     appArmor: false,
     oomScoreAdjustable: false,
+    size: { memoryBytes: 4 * 1024 ** 3, cpus: 2, tasks: 32_768 },
     conntrackWritable: false,
     mtus: {},
   };

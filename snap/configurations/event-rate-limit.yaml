@@ -1,0 +1,10 @@
+# Limits for the admission plugin EventRateLimit, so that one namespace cannot flood the datastore with Events.
+apiVersion: apiserver.config.k8s.io/v1
+kind: AdmissionConfiguration
+plugins:
+  - name: EventRateLimit
+    configuration:
+      apiVersion: eventratelimit.admission.k8s.io/v1alpha1
+      kind: Configuration
+      limits:
+        - { type: Namespace, qps: 50, burst: 200 }
