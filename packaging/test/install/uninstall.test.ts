@@ -122,6 +122,7 @@ describe("uninstall.sh", () => {
     );
     const ours = ["var/lib/etcd/data/member/db", "var/lib/k8s-datastore.before-epoch-2/datastore.db", "args/kubelet"];
     ours.push("var/lib/k8s-datastore/datastore.db.lock-journal");
+    ours.push("var/log/audit/audit.log", "var/log/audit/audit-2026-08-21T10-00-00.000.log");
     await put(...theirs, ...ours.map((path) => join(common, path)));
     await run(join(await release("two"), "install.sh"));
     const { stdout, stderr } = await run(join(root, "snap/k8s/current/uninstall.sh"), "--yes");

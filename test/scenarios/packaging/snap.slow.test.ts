@@ -12,6 +12,7 @@ import type { HostSnapshot } from "../../hosts/types.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../membership/join/nodes.ts";
+import { securityCheck } from "../security/check.ts";
 import { giveImages, servesPage, startWeb } from "./install-host.ts";
 import { createSnapHost, prepareSnapd, type SnapHost } from "./snap-host.ts";
 
@@ -75,6 +76,7 @@ describe.skipIf(reason !== undefined)("the snap", () => {
     await becomesReady(a.node);
     expect(await kubectl(a.node, "get", "nodes")).toMatch(/ Ready /);
     expect((await a.host.run("stat", "-c", "%a", "/var/log/kubernetes/audit.log")).stdout).toBe("600\n");
+    expect((await securityCheck(a.node)).failed).toEqual(["1.2.30"]);
   });
 
   test("joins another host, also when it was refreshed before", async () => {

@@ -216,6 +216,16 @@ describe("run-service", () => {
     expect(await limitOf("kubelet")).toBe(`${hard} crash`);
   });
 
+  test("protects a service from the OOM killer where the machine allows it, and keeps a chosen score", async () => {
+    const file = "/proc/self/oom_score_adj";
+    await writeFile(join(snap, "bin/svc"), `#!/bin/sh\ncat ${file}\n`);
+    const env = { SNAP: snap, SNAP_COMMON: common };
+    const shell = (script: string) => execa("sh", ["-c", script, runService], { env });
+    const lowest = await shell(`[ "$(cat ${file})" != 0 ] || echo -999 >${file}; cat ${file}`);
+    expect(await shell('exec "$0" svc')).toMatchObject({ stdout: lowest.stdout, stderr: "" });
+    expect((await shell(`echo 1000 >${file}; exec "$0" svc`)).stdout).toBe("1000");
+  });
+
   test("puts the programs of the snap tree first", async () => {
     await mkdir(join(snap, "usr/lib"), { recursive: true });
     const given = await run("", {}, { REAL_PATH: "/real" });
