@@ -36,7 +36,7 @@ export function createSqliteBackend(options: SqliteOptions, deps: BackendDeps): 
 
 function openBackend(file: string, options: SqliteOptions, { log, broken }: BackendDeps): Backend {
   mkdirSync(options.dataDir, { recursive: true, mode: 0o700 });
-  const databases = openDatabases(file, options.initialRevision);
+  const databases = openDatabases(file, options.initialRevision, log);
   const { db, reader } = databases;
   const wal = openWal(db, log);
   const { durable, batch, ...store } = createStore(db, reader);

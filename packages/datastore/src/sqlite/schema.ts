@@ -1,8 +1,9 @@
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import Database from "better-sqlite3";
+import type { Logger } from "pino";
 import { newStoreState } from "../mvcc/store-state.ts";
-import { forgetLogSize, recordLogSize } from "./store-files.ts";
+import { forgetLogSize, recordLogSize, vacuumMarkOf } from "./store-files.ts";
 
 /** Numbered by position, forward only. */
 const migrations: readonly string[] = [
@@ -48,7 +49,7 @@ export interface Databases {
 }
 
 /** Opens the store for this process only. */
-export function openDatabases(file: string, initialRevision: number): Databases {
+export function openDatabases(file: string, initialRevision: number, log?: Pick<Logger, "error">): Databases {
   const lock = openLock(file);
   const db = new Database(file);
   try {
@@ -63,6 +64,7 @@ export function openDatabases(file: string, initialRevision: number): Databases 
     db.pragma(`journal_size_limit = ${maxLogBytes}`);
     migrate(db, file, initialRevision);
     if (!incremental) db.exec("VACUUM");
+    if (existsSync(vacuumMarkOf(file))) eraseDeletedData(db, file, log);
     reserveLog(db);
     recordLogSize(file, maxLogBytes);
     db.pragma("cache_size = -8000");
@@ -81,6 +83,20 @@ export function openDatabases(file: string, initialRevision: number): Databases 
     if (hadLog && !existsSync(`${file}-wal`)) forgetLogSize(file);
     lock.close();
     throw error;
+  }
+}
+
+/** Deleted rows stay in the unused parts of pages and of the log until both are written again. */
+function eraseDeletedData(db: Database.Database, file: string, log: Pick<Logger, "error"> | undefined): void {
+  try {
+    db.exec("VACUUM");
+    forgetLogSize(file);
+    const [result] = db.pragma("wal_checkpoint(TRUNCATE)") as { readonly busy: number }[];
+    if (result?.busy !== 0) throw new Error("another process reads the file");
+    rmSync(vacuumMarkOf(file));
+  } catch (error) {
+    // The store must also open on a full disk.
+    log?.error({ err: error }, "Cannot rebuild the datastore's file");
   }
 }
 

@@ -7,6 +7,9 @@ export const storeFile = (dataDir: string): string => join(dataDir, "datastore.d
 /** Exists while the store is open and after a crash, when the log has commits that the database lacks. */
 export const logRecordOf = (file: string): string => `${file}.wal-size`;
 
+/** Asks for a rebuild of the store's files at the next start. It is deleted when they contain no deleted data any more. */
+export const vacuumMarkOf = (file: string): string => `${file}.vacuum`;
+
 export interface StoreDamage {
   readonly path: string;
   readonly state: "missing" | "empty" | "damaged" | "truncated";

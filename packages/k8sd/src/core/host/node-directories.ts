@@ -37,7 +37,7 @@ export function nodeDirectories(paths: Paths) {
     datastore: {
       path: paths.datastore,
       subdirectories: /^(snapshot-\w{6}|before-epoch-.*)$/,
-      files: /^datastore\.db(-wal|-shm|-journal|\.lock|\.lock-journal|\.wal-size)?$/,
+      files: /^datastore\.db(-wal|-shm|-journal|\.lock|\.lock-journal|\.wal-size|\.vacuum)?$/,
     },
     etcd: { path: paths.etcd, subdirectories: /^(data|migration|recovery|(before-epoch|damaged)-.*)$/, files: none },
     kubelet: {
