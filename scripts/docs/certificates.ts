@@ -79,6 +79,7 @@ export const authorityRows = (): Rows =>
 export const keyRows: Rows = [
   [code("pki/serviceaccount.key"), "control planes", "signs tokens of service accounts", code("k8s certs rotate")],
   [code("state/seal.key"), "control planes", "seals the cluster's secrets", code("k8s datastore rotate-key")],
+  [code("state/encryption-config.yaml"), "control planes", "encrypts Secret objects", code("k8s secrets rotate")],
   [
     code("state/node.key"),
     "all",

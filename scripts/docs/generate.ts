@@ -103,6 +103,7 @@ const purposes: Keys<NodeFiles> = {
   resolvConf: "name servers for Pods, see [network.md](../network.md#name-servers-of-pods)",
   wireguardConfig: "configuration of [WireGuard](../network.md#encryption), while it is read",
   dnsForward: "name servers that CoreDNS asks on this node, see [features.md](../features.md#dns)",
+  encryptionConfig: "keys of kube-apiserver for [Secret objects](../secrets.md)",
   sealKey: "encrypts the cluster's secrets; see [security.md](../security.md#encryption-of-secrets)",
   datastoreClientCert: "certificate with which k8sd uses the datastore",
   datastoreClientKey: "its key",

@@ -3,8 +3,9 @@ import type { EndpointRules } from "./endpoint.ts";
 import { contractEndpoints } from "./endpoints-contract.ts";
 import { ownEndpoints } from "./endpoints-own.ts";
 import { type EndpointName, type Route, routes } from "./routes.ts";
+import { secretsEndpoints } from "./secrets.ts";
 
-const rules = { ...contractEndpoints, ...ownEndpoints } satisfies Record<EndpointName, unknown>;
+const rules = { ...contractEndpoints, ...ownEndpoints, ...secretsEndpoints } satisfies Record<EndpointName, unknown>;
 
 type Spec<N extends EndpointName> = (typeof rules)[N];
 

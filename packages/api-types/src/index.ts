@@ -31,6 +31,7 @@ export * from "./operation.ts";
 export * from "./purge.ts";
 export * from "./recovery.ts";
 export type { EndpointName, Method } from "./routes.ts";
+export type { ChangeSecretsRequest, EncryptionPhase, SecretsStatus } from "./secrets.ts";
 export * from "./security.ts";
 export * from "./snap.ts";
 export * from "./snapshots.ts";

@@ -91,6 +91,10 @@ export const routes = {
   rotateSealKey: { method: "POST", path: "/1.0/k8sd/datastore/seal-key" },
   sealKeys: { method: "GET", path: "/1.0/k8sd/datastore/seal-key" },
 
+  secretsStatus: { method: "GET", path: "/1.0/k8sd/secrets" },
+  changeSecrets: { method: "POST", path: "/1.0/k8sd/secrets" },
+  secretsObstacle: { method: "GET", path: "/1.0/k8sd/secrets/obstacle" },
+
   createSnapshotKey: { method: "POST", path: "/1.0/k8sd/snapshots/key" },
   listSnapshots: { method: "GET", path: "/1.0/k8sd/snapshots" },
   saveSnapshot: { method: "POST", path: "/1.0/k8sd/snapshots" },

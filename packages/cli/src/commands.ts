@@ -32,6 +32,7 @@ import { recoverCommand } from "./commands/recover.ts";
 import { refreshCertsCommand } from "./commands/refresh-certs.ts";
 import { removeNodeCommand } from "./commands/remove-node.ts";
 import { revokeTokenCommand } from "./commands/revoke-token.ts";
+import { secretsCommand } from "./commands/secrets.ts";
 import { securityCommand } from "./commands/security.ts";
 import { setCommand } from "./commands/set.ts";
 import { setAddressCommand } from "./commands/set-address.ts";
@@ -110,6 +111,7 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "refresh-certs", create: refreshCertsCommand },
       { name: "certs-status", create: certsStatusCommand },
       { name: "certs", create: certsCommand },
+      { name: "secrets", create: secretsCommand },
       { name: "upgrade", create: upgradeCommand },
       { name: "images", create: imagesCommand },
       { name: "inspect", create: inspectCommand },

@@ -55,6 +55,7 @@ Management:
   certs-status [options]                Display the certificates of this node
                                         and when they expire
   certs [options]                       Manage the cluster's CAs
+  secrets [options]                     Manage the encryption of Secrets at rest
   upgrade [options]                     Upgrade all nodes of the cluster, one
                                         after the other
   images [options]                      Import container images from files on

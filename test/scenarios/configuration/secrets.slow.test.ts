@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parse } from "yaml";
 import { becomesReady, bootstrap, k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
@@ -16,7 +17,7 @@ const secretbox = { secretbox: { keys: [{ name: "key1", secret: randomBytes(32).
 const identity = { identity: {} };
 const soon = { timeout: 240_000, interval: 3_000 };
 
-describe.skipIf(reason !== undefined)("the encryption of Secrets in a running cluster", () => {
+describe.skipIf(reason !== undefined)("a user's own encryption of Secrets in a running cluster", () => {
   let host: Host;
   beforeAll(async () => {
     host = await createNode({ name: "n1", staged: await stagedForTests() });
@@ -38,9 +39,13 @@ describe.skipIf(reason !== undefined)("the encryption of Secrets in a running cl
 
   test("covers the earlier Secrets once they are rewritten", async () => {
     await kubectl(host, "create", "secret", "generic", "old", "--from-literal=p=in-plain-text");
-    await writeProviders(secretbox, identity);
-    await host.run("k8s", "set", `args.kube-apiserver+=${encryption}`);
-    await expect.poll(rewritten, soon).toMatch(/^k8s:enc:secretbox:/);
+    const ours = await host.readFile("/var/snap/k8s/common/var/lib/k8sd/state/encryption-config.yaml");
+    await writeProviders(secretbox, ...parse(ours).resources[0].providers);
+    const change = `args.kube-apiserver+=${encryption}`;
+    expect((await k8s(host, ["set", change])).stderr).toContain("encrypted with the key of k8sd");
+    await host.run("k8s", "set", "--force", change);
+    await expect.poll(rewritten, soon).toMatch(/^k8s:enc:secretbox:v1:key1:/);
+    expect((await k8s(host, ["secrets", "rotate"])).stderr).toContain(`your own --encryption-provider-config=${file}`);
   });
 
   test("is not dropped by a new value of the annotation", async () => {
@@ -50,12 +55,12 @@ describe.skipIf(reason !== undefined)("the encryption of Secrets in a running cl
     expect((await host.run("k8s", "get", "annotations")).stdout).toContain(encryption);
   });
 
-  test("can be switched off as the manual says", async () => {
+  test("can be removed as the manual says", async () => {
     await writeProviders(identity, secretbox);
     await expect.poll(rewritten, soon).toContain("in-plain-text");
     await host.run("k8s", "set", "--force", `args.kube-apiserver-=${encryption}`);
     const started = async () => (await host.run("cat", "/var/snap/k8s/common/lock/started-args/kube-apiserver")).stdout;
-    await expect.poll(started, soon).not.toContain("encryption");
+    await expect.poll(started, soon).not.toContain(file);
     await expect.poll(async () => (await k8s(host, ["kubectl", "get", "secret", "old"])).exitCode, soon).toBe(0);
   });
 });

@@ -3,6 +3,7 @@ import { type Routes, sendSync } from "./fake-daemon.ts";
 import { localNode, readyCluster } from "./statuses.ts";
 
 const at = "2026-08-21T10:00:00.000Z";
+const secretsKey = { name: "k8sd-0123456789ab", created: "2026-08-21T10:00:00.000Z" };
 const later = "2026-08-21T10:00:04.250Z";
 
 const snapshot: Snapshot = {
@@ -120,6 +121,20 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
   },
   authorityRotation: { phase: "issue", "waiting-for": [], "finish-from": later, external: ["ca"] },
   rotateAuthorities: { phase: "trust", "waiting-for": ["n2"], external: ["ca"] },
+  secretsStatus: {
+    encryption: "on",
+    key: secretsKey,
+    phase: "write",
+    "waiting-for": [{ node: "n2", reason: "it is joining" }],
+    "external-datastore": false,
+  },
+  changeSecrets: {
+    encryption: "on",
+    key: secretsKey,
+    "waiting-for": [],
+    secrets: { encrypted: 12, plain: 0 },
+    "external-datastore": false,
+  },
   rotateSealKey: { id: "b2", "waiting-for": [] },
   createSnapshotKey: { key: "k8s-snapshot-key-1-abcdef", id: "0123abcd" },
   listSnapshots: { directory: "/var/snap/k8s/common/snapshots", snapshots: [snapshot] },

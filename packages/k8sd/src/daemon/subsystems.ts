@@ -18,6 +18,7 @@ import { createMembership } from "../subsystems/membership/membership.ts";
 import { createNetwork } from "../subsystems/network/network.ts";
 import { createRecovery } from "../subsystems/recovery/recovery.ts";
 import { createRepair } from "../subsystems/repair/repair.ts";
+import { createSecrets } from "../subsystems/secrets/secrets.ts";
 import { createSecurity } from "../subsystems/security/security.ts";
 import { createStatus } from "../subsystems/status/status.ts";
 import { createStopStart } from "../subsystems/stop-start/stop-start.ts";
@@ -57,6 +58,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   const configuration = add("configuration", createConfiguration).api;
   const certificates = add("certificates", createCertificates, options.certificateLifetimeMs).api;
   const datastore = add("datastore", createDatastore, { certificates }).api;
+  add("secrets", createSecrets);
   const membership = add("membership", createMembership, { datastore }).api;
   const recovery = add("recovery", createRecovery).api;
   add("address", createAddress, { recovery });

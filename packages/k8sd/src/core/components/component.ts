@@ -31,6 +31,8 @@ export interface NodeSpec {
   readonly authorizationMode: string;
   /** Absent on workers and without a provider. */
   readonly oidc?: OidcSpec;
+  /** Set when k8sd has keys for the cluster's Secret objects. */
+  readonly encryptsSecrets?: true;
   readonly datastore: DatastoreSpec;
   /** The CA keys on this node, with which kube-controller-manager can sign. */
   readonly signing: Signing;

@@ -10,6 +10,7 @@ import { authenticationArguments, authenticationConfig, serviceAccountIssuer } f
 import { authorizationArguments } from "./authorization.ts";
 import { cipherSuites, pkiFiles, replacementMarks } from "./certificates.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
+import { encryptionSettings } from "./encryption.ts";
 import { healthy } from "./probe.ts";
 import { componentService, effectiveArgument } from "./service.ts";
 
@@ -24,6 +25,7 @@ function render(node: NodeSpec) {
   const pki = pkiFiles(paths);
   const marks = replacementMarks(paths);
   const address = node.addresses[0];
+  const encryption = encryptionSettings(node);
   const audit = auditLog(node);
   const service = componentService(withAdmissionPlugins(node), {
     name: "kube-apiserver",
@@ -32,7 +34,7 @@ function render(node: NodeSpec) {
     stopTimeoutSeconds: 5,
     first: true,
     // It reads the other CA certificates again when they change.
-    restartMarks: [marks.serviceAccountKey, marks.ca, marks.etcdCa],
+    restartMarks: [marks.serviceAccountKey, marks.ca, marks.etcdCa, ...encryption.restartMarks],
     env: recordCheck(node),
     args: {
       "--advertise-address": address === undefined || isLoopback(address) ? undefined : address,
@@ -42,6 +44,7 @@ function render(node: NodeSpec) {
       ...authenticationArguments(node),
       ...authorizationArguments(node),
       "--client-ca-file": pki.clientCa.crt,
+      ...encryption.args,
       ...datastoreArguments(node),
       "--kubelet-certificate-authority": pki.ca.crt,
       "--kubelet-client-certificate": pki.apiserverKubeletClient.crt,

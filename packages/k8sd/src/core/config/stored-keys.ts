@@ -61,6 +61,8 @@ export const internalKeys = {
   "apiserver.extra-sans": list,
   /** Names that were removed again. Some of them are also in the configuration of a node. */
   "apiserver.removed-sans": list,
+  /** Set by a bootstrap or by `k8s secrets enable`, once all control planes have the keys. */
+  "apiserver.encrypt-secrets": { schema: z.boolean() },
 
   "kubelet.control-plane-taints": list,
 

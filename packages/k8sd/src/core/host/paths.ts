@@ -62,6 +62,8 @@ export function createPaths(options: PathsOptions) {
     clusterSecrets: join(state, "cluster-secrets.sealed"),
     /** Opens what is sealed in the datastore, and is never stored there. */
     sealKey: join(state, "seal.key"),
+    /** kube-apiserver's keys for Secret objects. */
+    encryptionConfig: join(state, "encryption-config.yaml"),
     /** Identifies k8sd to the datastore. */
     datastoreClientCert: join(state, "datastore-client.crt"),
     datastoreClientKey: join(state, "datastore-client.key"),

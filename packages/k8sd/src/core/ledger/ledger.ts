@@ -31,6 +31,8 @@ export interface Founding {
   /** The first member is active from the start and gets the first Pod subnet. */
   readonly member: Omit<StoredMember, Addition> & Partial<Pick<StoredMember, Addition>>;
   readonly config: ClusterConfig;
+  /** Further records that the cluster has from the start. */
+  readonly records?: readonly Write[];
 }
 
 /** Fields of a member that can change independently of its state. */
@@ -94,7 +96,7 @@ export function createLedger(datastore: Datastore): Ledger {
   }
 
   return {
-    found: async ({ cluster, member: founder, config, snapshotSchedule }, signal) => {
+    found: async ({ cluster, member: founder, config, snapshotSchedule, records = [] }, signal) => {
       const record: StoredMember = {
         publicKeyFingerprint: "",
         incarnation: 1,
@@ -111,6 +113,7 @@ export function createLedger(datastore: Datastore): Ledger {
         { key: nameKey(record.name), value: record.id },
         { key: podSubnetKey(0), value: record.id },
         ...(snapshotSchedule === undefined ? [] : [{ key: snapshotScheduleKey, value: snapshotSchedule }]),
+        ...records,
       ];
       const guards = writes.map(({ key }) => ({ key, seen: undefined }));
       if ((await store.swap(guards, writes, signal)) !== undefined) return;

@@ -60,6 +60,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): NodeSpec {
     securePort: config.apiserver.port,
     authorizationMode: config.apiserver["authorization-mode"],
     ...(role === "control-plane" && config.oidc.issuer !== "" ? { oidc: config.oidc } : {}),
+    ...(config.apiserver["encrypt-secrets"] === true && { encryptsSecrets: true }),
     datastore: withServers(record, config),
     signing: record.signing,
     kubelet: {

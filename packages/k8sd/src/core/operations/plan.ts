@@ -35,6 +35,7 @@ export type OperationKind =
   | "import-images"
   | "purge"
   | "connect-ceph"
+  | "erase-plain-text"
   | "upgrade";
 
 /**

@@ -1,3 +1,4 @@
+import { encryptionKeysRecord } from "./encryption-keys.ts";
 import { rotatedSecretsKey } from "./rotated-secrets.ts";
 import { signingKeyRecord } from "./signing-key.ts";
 
@@ -10,4 +11,5 @@ export const sealedRecords: readonly string[] = [
   snapshotStoreRecord,
   signingKeyRecord,
   rotatedSecretsKey,
+  encryptionKeysRecord,
 ];

@@ -21,7 +21,6 @@ import type { RecoverInput, RecoverStep, RejoinInput, RejoinStep } from "./plan.
 
 export interface RecoverDeps extends MemberServicesDeps {
   readonly log: Logger;
-  readonly now: () => number;
   readonly identity: Pick<IdentityStore<LocalNode>, "commit">;
   /** Connects to this node's datastore. The caller closes the connection. */
   readonly connect: (spec: NodeSpec) => Promise<Datastore>;

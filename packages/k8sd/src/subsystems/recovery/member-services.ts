@@ -2,18 +2,20 @@ import { enabledComponents } from "../../core/components/all-components.ts";
 import type { NodeSpec } from "../../core/components/component.ts";
 import type { Host } from "../../core/host/host.ts";
 import { awaitService } from "../../core/node/await-service.ts";
-import type { MemberRuntime } from "../../core/node/context.ts";
+import type { MemberRuntime, NodeContext } from "../../core/node/context.ts";
+import { prepareEncryption } from "../../core/node/prepare-encryption.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Executors, StepContext } from "../../core/operations/plan.ts";
 import type { ServicesSteps } from "./plan.ts";
 
-export interface MemberServicesDeps {
+export interface MemberServicesDeps extends Pick<NodeContext, "seal" | "now"> {
   readonly host: Host;
   readonly runtime: Pick<MemberRuntime, "pause" | "resume">;
 }
 
 /** Steps that stop everything that uses the datastore during a change, and start it again. */
-export function memberServices({ host, runtime }: MemberServicesDeps) {
+export function memberServices(deps: MemberServicesDeps) {
+  const { host, runtime } = deps;
   const { services } = host;
 
   async function start(spec: NodeSpec, names: readonly string[], context: StepContext): Promise<void> {
@@ -37,9 +39,10 @@ export function memberServices({ host, runtime }: MemberServicesDeps) {
       },
     },
     "start-services": {
-      run: (step, context) => {
+      run: async (step, context) => {
         const { after } = context.input as { readonly after: LocalNode };
-        return start(after.spec, step.args.services, context);
+        await prepareEncryption(after, step.args.services, deps, context.signal);
+        await start(after.spec, step.args.services, context);
       },
     },
     "resume-member": { run: async () => runtime.resume() },

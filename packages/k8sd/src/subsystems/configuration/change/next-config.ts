@@ -1,5 +1,6 @@
 import type { ArgumentEdit } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { encryptionArgument, hasOwnEncryption } from "../../../core/components/encryption.ts";
 import {
   annotated,
   argumentsPrefix,
@@ -29,8 +30,6 @@ export interface NextConfig {
   readonly warnings: readonly string[];
 }
 
-const encryptionArgument = "--encryption-provider-config";
-
 /** Computes the configuration after a request. Kind "invalid": the change is not allowed. */
 export function nextConfig(before: ClusterConfig, { change, edits = [], force = false }: RequestedChange): NextConfig {
   let config = mergeClusterConfig(before, change);
@@ -40,7 +39,10 @@ export function nextConfig(before: ClusterConfig, { change, edits = [], force = 
     absent.push(...absentArguments(config, edit));
     config = withEdit(config, edit);
   }
-  if (!force) refuseLostEncryption(before, config);
+  if (!force) {
+    refuseLostEncryption(before, config);
+    refuseReplacedEncryption(before, config);
+  }
   return {
     config,
     warnings: [...droppedArguments(before, merged, config), ...absent, ...withoutEffect(before, config)],
@@ -110,6 +112,20 @@ function droppedArguments(before: ClusterConfig, merged: ClusterConfig, after: C
       `This change drops arguments of ${component}: ${textOf(dropped)}. To add arguments and keep the others, run 'k8s set args.${component}+=ARGUMENTS'.`,
     ];
   });
+}
+
+function refuseReplacedEncryption(before: ClusterConfig, after: ClusterConfig): void {
+  const [had, has] = [before, after].map((config) => hasOwnEncryption(clusterArguments(config)["kube-apiserver"]));
+  if (!before.apiserver["encrypt-secrets"] || had || !has) return;
+  throw new AppError(
+    "invalid",
+    `prevented update of the arguments of kube-apiserver: the change overrides ${encryptionArgument}, and the Secrets are encrypted with the key of k8sd`,
+    {
+      field: "annotations",
+      remedy:
+        "To use your own file, copy the provider 'secretbox' from encryption-config.yaml in k8sd's state directory to its end, and repeat this change with --force (API: \"force\": true).",
+    },
+  );
 }
 
 function refuseLostEncryption(before: ClusterConfig, after: ClusterConfig): void {

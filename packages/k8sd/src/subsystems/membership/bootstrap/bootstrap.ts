@@ -2,6 +2,7 @@ import type { NodeStatus } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Core } from "../../../core/core.ts";
 import { readMachineNetwork } from "../../../core/host/machine-network.ts";
+import { readArgs } from "../../../core/host/services/read-args.ts";
 import { deferredRun } from "../../../core/operations/deferred.ts";
 import type { OperationRun } from "../../../core/operations/runner.ts";
 import { routeProtocol } from "../../network/routing/route-protocol.ts";
@@ -28,6 +29,7 @@ export function createBootstrap(deps: BootstrapStarterDeps): Bootstrap {
     const { input, secret, notes } = prepareBootstrap(order, {
       host,
       network: await readMachineNetwork(host, routeProtocol, AbortSignal.timeout(readNetworkMs)),
+      apiServerArgs: Object.fromEntries(await readArgs(host.paths, "kube-apiserver")),
       machine: deps.machine,
       kubernetes: deps.kubernetes,
       nodeId: deps.nodeKey.id,

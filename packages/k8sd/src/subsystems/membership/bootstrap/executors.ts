@@ -1,5 +1,6 @@
 import { basename, join } from "node:path";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
+import { removeFile } from "@k8sd/lib/write-file.ts";
 import { enabledComponents } from "../../../core/components/all-components.ts";
 import type { ComponentSpec, NodeSpec } from "../../../core/components/component.ts";
 import { datastoreKind } from "../../../core/components/datastore-kind.ts";
@@ -12,10 +13,12 @@ import { allowNewDatastore, forbidNewDatastore } from "../../../core/node/allow-
 import { awaitService } from "../../../core/node/await-service.ts";
 import type { MemberRuntime, NodeContext } from "../../../core/node/context.ts";
 import { createDirectories, createFiles, removeDirectories, removeFiles } from "../../../core/node/create-files.ts";
+import { prepareEncryption } from "../../../core/node/prepare-encryption.ts";
 import { datastoreService, type LocalNode, purposeOf } from "../../../core/node/record.ts";
 import { withPathsOf } from "../../../core/node/spec.ts";
 import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executors, StepContext } from "../../../core/operations/plan.ts";
+import { keysWrite, onlyNewest, withNewKey } from "../../../core/secrets/encryption-keys.ts";
 import { cleanAfter } from "../../cleanup/remove-leftovers.ts";
 import { isTakenOver } from "../../cleanup/taken-over-files.ts";
 import { importImages } from "../../images/import-images.ts";
@@ -129,6 +132,7 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
     "start-services": {
       run: async (step, context) => {
         if (createsDatastore(context.input, step.args.services)) await allowNewDatastore(paths);
+        await prepareEncryption(context.input, step.args.services, deps, context.signal);
         for (const [index, name] of step.args.services.entries()) {
           await services.start(name, context.signal);
           context.progress({ done: index + 1, of: step.args.services.length, note: name });
@@ -140,6 +144,7 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
           await services.stop(name, context.signal);
           await cleanAfter(name, withPathsOf(context.input, host), context.signal);
         }
+        if (step.args.services.includes("kube-apiserver")) await removeFile(paths.encryptionConfig);
       },
     },
 
@@ -165,6 +170,8 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
       run: async (_step, context) => {
         const input = context.input;
         const versions = await deps.versions(context.signal);
+        const seal = await deps.seal();
+        const firstKey = () => keysWrite(onlyNewest(withNewKey(undefined, seal, deps.now())), seal);
         await using datastore = await deps.connect(input.spec);
         await createLedger(datastore).found(
           {
@@ -182,6 +189,7 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
             },
             config: input.config,
             snapshotSchedule: defaultSnapshotSchedule(input.nodeId, deps.now()),
+            records: input.spec.encryptsSecrets ? [firstKey()] : [],
           },
           context.signal,
         );

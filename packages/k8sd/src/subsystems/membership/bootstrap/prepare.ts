@@ -1,6 +1,8 @@
 import { randomUUID } from "node:crypto";
 import type { BootstrapConfig } from "@k8sd/api-types";
 import { enabledComponents } from "../../../core/components/all-components.ts";
+import { hasOwnEncryption } from "../../../core/components/encryption.ts";
+import { clusterArguments } from "../../../core/config/arguments.ts";
 import { choiceNotes, nodeIps, parseAddress } from "../../../core/config/choose-node-address.ts";
 import { applyNewClusterDefaults } from "../../../core/config/defaults.ts";
 import { withDnsAddress } from "../../../core/config/dns-address.ts";
@@ -37,7 +39,11 @@ export interface Preparation {
 /** Validates a request and computes the future node before anything changes. */
 export function prepareBootstrap(
   order: { readonly name: string; readonly address: string; readonly config: BootstrapConfig },
-  deps: PrepareDeps & { readonly network: MachineNetwork },
+  deps: PrepareDeps & {
+    readonly network: MachineNetwork;
+    /** The arguments that the user has put into the file of kube-apiserver. */
+    readonly apiServerArgs?: Readonly<Record<string, string | undefined>>;
+  },
 ): Preparation {
   const { host, network } = deps;
   const parsed = fromBootstrap(order.config);
@@ -56,6 +62,12 @@ export function prepareBootstrap(
   const secret = { ...suppliedPki(order.config), ...databaseUrl(config) };
   const podCidrs = config.network.enabled ? cidrTexts(config.network["pod-cidr"]) : [];
   const { certificates: _files, ...nodeConfig } = parsed.node;
+  const theirArgs = [
+    deps.apiServerArgs,
+    clusterArguments(config)["kube-apiserver"],
+    nodeConfig.extraArgs["kube-apiserver"],
+  ];
+  if (deps.kubernetes && !theirArgs.some(hasOwnEncryption)) config.apiserver["encrypt-secrets"] = true;
   const input = describeNode(
     {
       nodeId: deps.nodeId,

@@ -3,6 +3,8 @@ import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { enabledComponents } from "../../../core/components/all-components.ts";
 import type { DatastoreSpec } from "../../../core/components/component.ts";
+import { encryptionArgument, hasOwnEncryption } from "../../../core/components/encryption.ts";
+import { clusterArguments } from "../../../core/config/arguments.ts";
 import { choiceNotes, nodeIps, parseAddress } from "../../../core/config/choose-node-address.ts";
 import { rangeConflicts } from "../../../core/config/free-ranges.ts";
 import { fromJoin, type NodePart } from "../../../core/config/from-bootstrap.ts";
@@ -130,6 +132,17 @@ export function refuseRanges(
   return notes;
 }
 
+/** With keys of its own, the node could not read the cluster's Secrets, nor the others those that it writes. */
+export function refuseOwnEncryption(config: ClusterConfig, { extraArgs }: Pick<NodeConfig, "extraArgs">): void {
+  const isManaged =
+    config.apiserver["encrypt-secrets"] && !hasOwnEncryption(clusterArguments(config)["kube-apiserver"]);
+  if (!isManaged || !hasOwnEncryption(extraArgs["kube-apiserver"])) return;
+  throw new AppError("invalid", `cannot join with ${encryptionArgument}: k8sd encrypts the Secrets of this cluster`, {
+    field: "extra-node-kube-apiserver-args",
+    remedy: "Remove the argument; the node gets the cluster's keys.",
+  });
+}
+
 /** Computes the future node from the cluster's answer. */
 export function prepareJoin(
   draft: JoinDraft,
@@ -144,6 +157,7 @@ export function prepareJoin(
   // The stored configuration has all defaults.
   const config = clusterConfig.parse(answer.config) as ResolvedClusterConfig;
   const rangeNotes = refuseRanges(config, deps.inUse);
+  if (request.role === "control-plane") refuseOwnEncryption(config, node);
   const skewMs = skewOf(answer.now, deps.askedAt, deps.now);
   const pki: SuppliedPki = { ...answer.pki, ...draft.secret };
   const [address = ""] = request.addresses;

@@ -31,6 +31,15 @@ export async function refuseVersions(
       remedy: "Install the cluster's version of k8sd on this node.",
     });
   }
+  if (config.apiserver["encrypt-secrets"] && claim.role === "control-plane" && claim.versions.secrets === undefined) {
+    throw new AppError(
+      "conflict",
+      `cannot join as ${claim.name}: its k8sd cannot read the cluster's encrypted Secrets`,
+      {
+        remedy: "Install the cluster's version of k8sd on this node.",
+      },
+    );
+  }
   if (annotationFlag(config, annotation.disableSeparateFeatureUpgrades)) return;
   const [members, kubelets] = await Promise.all([deps.ledger.members(signal), kubeletVersions(deps, signal)]);
   const running = members.map((member) => {

@@ -1,0 +1,31 @@
+import type { Core } from "../../core/core.ts";
+import { operation } from "../../core/operations/operation.ts";
+import { storedAsIs } from "../../core/operations/plan.ts";
+import type { Subsystem } from "../../core/subsystem.ts";
+import { createSecretsApi } from "./api.ts";
+import { createErase } from "./erase/erase.ts";
+import { createEraseExecutors } from "./erase/executors.ts";
+import { eraseOperation } from "./erase/plan.ts";
+import { followEncryptionKeys } from "./follow-encryption-keys.ts";
+import { createRotation } from "./rotation.ts";
+import { secretsRoutes } from "./routes.ts";
+
+/** kube-apiserver ends a write after 34 seconds. */
+const graceMs = 35_000;
+
+/** The encryption of Kubernetes' Secret objects at rest, and the rotation of its key. */
+export function createSecrets(core: Core): Subsystem {
+  const { paths, seal, now } = core;
+  return {
+    routes: secretsRoutes(createSecretsApi(core)),
+    operations: [
+      operation(eraseOperation, { input: storedAsIs(), executors: createEraseExecutors(core), usesMember: true }),
+    ],
+    memberControllers: ({ node: { nodeId }, hasApiServer, datastore, kube }) => {
+      if (!hasApiServer) return [];
+      const erase = createErase(core);
+      const follow = createRotation({ nodeId, paths, seal, now, datastore, kube, erase, graceMs });
+      return [followEncryptionKeys({ datastore, follow })];
+    },
+  };
+}
