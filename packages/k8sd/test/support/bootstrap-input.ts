@@ -11,6 +11,11 @@ const interfaces: ReturnType<Host["interfaces"]> = [
   { name: "eth0", addresses: [{ address: "192.0.2.10", family: 4, prefix: 24, internal: false }] },
 ];
 
+/** For a kube-apiserver that a test starts without the bootstrap, which writes the keys for Secrets. */
+export const withoutEncryption: BootstrapConfig = {
+  "extra-node-kube-apiserver-args": { "--encryption-provider-config": null },
+};
+
 /** The node of a `k8s bootstrap` with default settings on a host with one address. */
 export function aBootstrapInput(options: { readonly kubernetes: boolean }): LocalNode {
   return aPreparation(options).input;

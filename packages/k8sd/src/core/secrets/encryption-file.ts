@@ -1,8 +1,10 @@
+import { AppError } from "@k8sd/lib/app-error.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { writeFileIfChanged } from "@k8sd/lib/write-file.ts";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import type { Paths } from "../host/paths.ts";
+import { type ClusterRecord, clusterKey } from "../ledger/records.ts";
 import { type LedgerStore, type Stored, untilSwapped } from "../ledger/store.ts";
 import {
   allKeys,
@@ -17,6 +19,7 @@ import {
 import type { Seal } from "./seal.ts";
 
 export interface EncryptionFileDeps {
+  readonly clusterId: string;
   readonly paths: Pick<Paths, "encryptionConfig">;
   readonly seal: () => Promise<Seal>;
   readonly now: () => number;
@@ -75,6 +78,9 @@ export async function syncEncryptionFile(
     const known = seen === undefined ? [] : allKeys(seen.value);
     const missing = own.filter(({ name }) => !known.some((key) => key.name === name));
     if (own[0] === undefined || !missing.includes(own[0])) return { seen };
+    if ((await store.read<ClusterRecord>(clusterKey, signal))?.value.id !== deps.clusterId) {
+      throw new AppError("unavailable", "cannot read the keys of Secrets: the datastore does not contain this cluster");
+    }
     const next = withNewKey(seen?.value, seal, deps.now());
     await swapKeys(store, seen, [keysWrite({ ...next, older: [...next.older, ...missing] }, seal)], signal);
     await switchEncryptionOn(store, signal);

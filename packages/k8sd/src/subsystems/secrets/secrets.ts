@@ -21,10 +21,10 @@ export function createSecrets(core: Core): Subsystem {
     operations: [
       operation(eraseOperation, { input: storedAsIs(), executors: createEraseExecutors(core), usesMember: true }),
     ],
-    memberControllers: ({ node: { nodeId }, hasApiServer, datastore, kube }) => {
+    memberControllers: ({ node: { nodeId, clusterId }, hasApiServer, datastore, kube }) => {
       if (!hasApiServer) return [];
       const erase = createErase(core);
-      const follow = createRotation({ nodeId, paths, seal, now, datastore, kube, erase, graceMs });
+      const follow = createRotation({ nodeId, clusterId, paths, seal, now, datastore, kube, erase, graceMs });
       return [followEncryptionKeys({ datastore, follow })];
     },
   };

@@ -19,7 +19,7 @@ import { completeNodePki, kubeconfigFiles } from "../../../../src/core/node/pki.
 import type { LocalNode } from "../../../../src/core/node/record.ts";
 import { changeNode } from "../../../../src/core/node/spec.ts";
 import { certificateRow, type PairName } from "../../../../src/core/pki/certificate-table.ts";
-import { aPreparation } from "../../../support/bootstrap-input.ts";
+import { aPreparation, withoutEncryption } from "../../../support/bootstrap-input.ts";
 import { temporaryNode } from "./support.ts";
 
 /** The tree that `npm start` and `npm test` stage. Without it the test is skipped. */
@@ -46,7 +46,7 @@ async function aControlPlane(base: Awaited<ReturnType<typeof temporaryNode>>, po
   const [client = 0, peer = 0, secure = 0, scheduler = 0, controllers = 0] = ports;
   const { paths } = base.spec();
   const config = { "datastore-type": "etcd", "etcd-port": client, "etcd-peer-port": peer, "secure-port": secure };
-  const { input } = aPreparation({ kubernetes: true, paths, config });
+  const { input } = aPreparation({ kubernetes: true, paths, config: { ...config, ...withoutEncryption } });
   if (input.datastore.engine !== "etcd") throw new Error("not etcd");
   const initialCluster = { state: "new", peers: { n1: `https://127.0.0.1:${peer}` } } as const;
   const extraArgs = {

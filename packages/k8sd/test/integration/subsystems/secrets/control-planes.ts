@@ -76,6 +76,7 @@ export function createControlPlanes(datastore: Datastore, folder: string) {
       createRotation({
         ...common,
         nodeId: name,
+        clusterId: "cluster",
         datastore: async () => mortal,
         kube: async () => kube,
         erase: async () => {

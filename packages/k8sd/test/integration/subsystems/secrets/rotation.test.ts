@@ -6,7 +6,7 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { temporaryFolder } from "../../../../../datastore/test/support/engine-process.ts";
 import { emptyClusterConfig } from "../../../../src/core/config/types.ts";
-import { configKey, memberKey } from "../../../../src/core/ledger/records.ts";
+import { clusterKey, configKey, memberKey } from "../../../../src/core/ledger/records.ts";
 import { encryptionKeysRecord } from "../../../../src/core/secrets/encryption-keys.ts";
 import { sealRecordKey } from "../../../../src/core/secrets/saved-keys.ts";
 import { createSeal } from "../../../../src/core/secrets/seal.ts";
@@ -28,7 +28,13 @@ const everything = { from: "/", end: "l" };
 async function plainCluster() {
   await datastore.txn({ success: [{ op: "delete", range: everything }] });
   const cluster = createControlPlanes(datastore, join(folder, randomUUID()));
-  await cluster.store.write([{ key: configKey, value: emptyClusterConfig() }], signal());
+  await cluster.store.write(
+    [
+      { key: clusterKey, value: { id: "cluster" } },
+      { key: configKey, value: emptyClusterConfig() },
+    ],
+    signal(),
+  );
   const all = [await cluster.add("n1"), await cluster.add("n2"), await cluster.add("n3")] as const;
   const [n1, n2, n3] = all;
   await n1.write("old");
@@ -170,6 +176,15 @@ describe("the keys of Secrets", () => {
     for (const node of all) await node.reload();
     await cluster.run(all);
     expect([old, present]).not.toContain(await expectOneKey(cluster, all));
+  });
+
+  test("stay on the node, and are not written to a datastore that has lost the cluster", async () => {
+    const { cluster, all, n1 } = await encryptedCluster();
+    const name = await expectOneKey(cluster, all);
+    await datastore.txn({ success: [{ op: "delete", range: everything }] });
+    await expect(n1.follow()).rejects.toThrow("the datastore does not contain this cluster");
+    expect((await datastore.range(everything)).count).toBe(0);
+    expect(await readFile(n1.paths.encryptionConfig, "utf8")).toContain(name);
   });
 
   test("are written again when their file is damaged", async () => {

@@ -36,7 +36,7 @@ import { readCertificates } from "../../../../../src/core/pki/x509.ts";
 import { sealClusterSecrets } from "../../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../../src/core/secrets/seal.ts";
 import { createAuthorities } from "../../../../../src/subsystems/certificates/rotate-ca/authorities.ts";
-import { aPreparation } from "../../../../support/bootstrap-input.ts";
+import { aPreparation, withoutEncryption } from "../../../../support/bootstrap-input.ts";
 import { temporaryNode } from "../../../core/components/support.ts";
 
 /** The tree that `npm start` and `npm test` stage. Without it the test is skipped. */
@@ -113,7 +113,7 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
     const [client = 0, peer = 0, secure = 0, manager = 0] = await freePorts(4);
     const { paths } = base.spec();
     const config = { "datastore-type": "etcd", "etcd-port": client, "etcd-peer-port": peer, "secure-port": secure };
-    const { input } = aPreparation({ kubernetes: true, paths, config });
+    const { input } = aPreparation({ kubernetes: true, paths, config: { ...config, ...withoutEncryption } });
     if (input.datastore.engine !== "etcd") throw new Error("not etcd");
     let node = changeNode(input, {
       addresses: ["127.0.0.1"],
