@@ -244,7 +244,8 @@ class K8sdCharm(ops.CharmBase):
 
     def _observe(self) -> None:
         relations = self.model.relations[COS]
-        if relations and not self._stored.metrics_token:
+        if relations:
+            # k8sd returns the same token until it is revoked, as by a replacement of the CAs.
             user = {"username": f"cos-{self._node}", "groups": ["system:monitoring"]}
             self._stored.metrics_token = k8sd.call("POST", "kubernetes/auth/tokens", user)["token"]
         for relation in relations:

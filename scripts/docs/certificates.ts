@@ -36,7 +36,7 @@ const readers: Readonly<Record<PairName, string>> = {
   "etcd-peer": "etcd, for new connections",
   "etcd-apiserver-client": "kube-apiserver, for new connections",
   "k8sd-datastore-client": `k8sd, ${atOnce}`,
-  cluster: "k8sd; it never changes",
+  cluster: "k8sd; it changes with `k8s certs rotate --finish`",
   server: "k8sd; it never changes",
 };
 

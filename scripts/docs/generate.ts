@@ -100,6 +100,7 @@ const purposes: Keys<NodeFiles> = {
   serverCert: "certificate with which the node calls other nodes",
   serverKey: "its key",
   clusterSecrets: "keys of the cluster's CAs, encrypted",
+  revocations: "removed nodes and revoked tokens, for a [restore](../backup.md#what-stays-revoked)",
   resolvConf: "name servers for Pods, see [network.md](../network.md#name-servers-of-pods)",
   wireguardConfig: "configuration of [WireGuard](../network.md#encryption), while it is read",
   dnsForward: "name servers that CoreDNS asks on this node, see [features.md](../features.md#dns)",

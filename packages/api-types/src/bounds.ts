@@ -3,6 +3,9 @@ import { z } from "zod";
 /** Limits for requests: far above real use, and small enough to protect the memory. */
 export const bounds = {
   bodyBytes: 4 * 1024 * 1024,
+  /** For endpoints that anyone can call, unless the client is a control plane or root. */
+  strangerBodyBytes: 64 * 1024,
+  workerBodyBytes: 256 * 1024,
   /** A DNS name (RFC 1035). */
   name: 253,
   /** An address, path, token or CIDR. */

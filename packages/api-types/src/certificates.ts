@@ -86,6 +86,8 @@ export const memberAuthorities = z.object({
   changing: z.boolean(),
   /** The CA certificates that were replaced. */
   pki: z.record(z.string(), z.string()),
+  /** SHA-256 of the certificate of k8sd's API that the worker pins from now on. */
+  "api-fingerprint": z.string().optional(),
 });
 export type MemberAuthorities = z.infer<typeof memberAuthorities>;
 
@@ -111,6 +113,8 @@ export const authorityRotation = z.object({
   "finish-from": timestamp.optional(),
   /** CAs that k8sd did not create, so it does not replace them. */
   external: z.array(z.string()),
+  /** The last replacement kept the key of k8sd's API, because these nodes had an earlier release. */
+  "api-key-kept-for": z.array(z.string()).optional(),
 });
 export type AuthorityRotation = z.infer<typeof authorityRotation>;
 

@@ -43,7 +43,12 @@ export const reserveRequest = z.strictObject({
   addresses: textList.min(1).max(4),
   "k8sd-address": text,
   "mesh-peer": meshPeer.optional(),
-  versions: z.record(z.string().max(64), z.string().max(256)).default({}),
+  /** A part of the node's record, whose size the mesh limits. */
+  versions: z
+    .record(z.string().max(64), z.string().max(256))
+    .refine((map) => Object.keys(map).length <= 16, "must have at most 16 entries")
+    .refine((map) => JSON.stringify(map).length <= 2048, "must have at most 2048 characters")
+    .default({}),
   /** Certificate signing requests of a worker, by the certificate's name, such as `kubelet`. */
   requests: z
     .record(z.string().max(64), pem)

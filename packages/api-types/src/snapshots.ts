@@ -155,6 +155,8 @@ export const restorePlan = z.object({
   /** Names of the workers that stay, and of the control planes that are removed. */
   kept: z.array(z.string()),
   removed: z.array(z.string()),
+  /** Names of the workers that were removed after the snapshot, and stay removed. */
+  "removed-since": z.array(z.string()).optional(),
   /** Directory for the node's current data. */
   backup: z.string().optional(),
   /** Reason against the restore, if any. */

@@ -5,7 +5,7 @@ import { kill } from "../../faults/victim.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
-import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
+import { callDaemon, createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { etcdConfig, joins, joinToken } from "../membership/join/nodes.ts";
 import { startPod } from "../membership/join/pods.ts";
@@ -68,6 +68,13 @@ describe.skipIf(reason !== undefined).each([
     return `${stdout}${stderr}`.trim();
   }
 
+  /** kube-apiserver checks it at k8sd's API, whose certificate changes too. */
+  async function apiToken(): Promise<string> {
+    const user = { username: "ann", groups: ["system:masters"] };
+    const { metadata } = await callDaemon(first, "POST", "/1.0/kubernetes/auth/tokens", user);
+    return (metadata as { token: string }).token;
+  }
+
   /** What a copy of a control plane's files opens. */
   async function opened(): Promise<readonly string[]> {
     const kubeconfigs = ["admin.conf", "controller.conf", "kubelet.conf"];
@@ -90,6 +97,9 @@ describe.skipIf(reason !== undefined).each([
     const oldToken = await tokenOf("talker");
     expect(await answerTo(oldToken, `${copy}/pki/ca.crt`)).toMatch(/^(200|403)$/);
 
+    const oldApiToken = await apiToken();
+    expect(await answerTo(oldApiToken, `${copy}/pki/ca.crt`)).toBe("200");
+
     const rotating = k8s(second, ["certs", "rotate", "--timeout", "14m"], { timeoutMs: 900_000 });
     for (let kills = 0; kills < 3; kills += 1) {
       await sleep(15_000);
@@ -111,6 +121,11 @@ describe.skipIf(reason !== undefined).each([
     expect([finished.exitCode, finished.stdout]).toEqual([0, expect.stringContaining("one of each CA")]);
     expect(await opened()).toEqual([]);
     expect(await answerTo(oldToken, `${copy}/pki/ca.crt`)).toBe("401");
+    expect(await answerTo(await apiToken(), `${copy}/pki/ca.crt`)).toBe("200");
+    // kube-apiserver may have its earlier answer in its cache.
+    await expect
+      .poll(() => answerTo(oldApiToken, `${copy}/pki/ca.crt`), { timeout: 150_000, interval: 2_000 })
+      .toBe("401");
     expect(await answerTo(await tokenOf("talker"), `${copy}/pki/ca.crt`)).toMatch(/^(200|403)$/);
 
     await becomesReady(first);

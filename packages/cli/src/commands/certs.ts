@@ -72,7 +72,10 @@ interface RotateOptions extends CommonOptions {
 function rotateCommand(deps: CliDeps): Command {
   const command = subcommand("rotate", "Replace the cluster's CAs and the key for service accounts", deps)
     .option("--pause", "begin no further step until this command runs again")
-    .option("--finish", "end the old ones, when all nodes use the new ones")
+    .option(
+      "--finish",
+      "end the old ones when all nodes use the new ones, revoke all tokens, and replace the key of k8sd's API",
+    )
     .option("--revert", "return to the old ones")
     .option("--force", "with --finish: also while Pods may use old tokens, or workers old CAs");
   outputFlag(command);

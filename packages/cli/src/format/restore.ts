@@ -14,9 +14,13 @@ export function restorePlanText(plan: RestorePlan): string {
     plan.mode === "new"
       ? "Later changes are not in the snapshot. The old control planes must not be started again."
       : "Later changes will be lost.",
+    plan.mode === "new"
+      ? "All join tokens are revoked. Afterwards, repeat the removals of workers and revocations of other tokens since the snapshot."
+      : "All join tokens are revoked.",
     ...(plan.removed.length === 0
       ? []
       : [`Removed control planes, which can join again as new nodes: ${plan.removed.join(", ")}.`]),
+    ...(plan["removed-since"] === undefined ? [] : [`Workers that stay removed: ${plan["removed-since"].join(", ")}.`]),
     ...(plan.kept.length === 0 ? [] : [`Remaining workers: ${plan.kept.join(", ")}.`]),
     ...(plan.backup === undefined ? [] : [`The current data of this node will be kept in ${plan.backup}.`]),
   ];

@@ -5,13 +5,20 @@ import type { YamlValue } from "./yaml.ts";
 export function rotationOutput(state: AuthorityRotation): Output {
   return {
     plain: () => `${rotationText(state)}${state.paused ? " The next step waits for 'k8s certs rotate'." : ""}`,
-    notes: () =>
-      state.external.length === 0
-        ? ""
-        : `k8sd did not create these CAs and does not replace them: ${state.external.join(", ")}.\n`,
+    notes: () => notesOf(state),
     json: () => state,
     yaml: () => state as unknown as YamlValue,
   };
+}
+
+function notesOf({ external, "api-key-kept-for": outdated }: AuthorityRotation): string {
+  return [
+    external.length > 0 && `k8sd did not create these CAs and does not replace them: ${external.join(", ")}.\n`,
+    outdated &&
+      `The key of k8sd's API was not replaced, because these nodes had an earlier release: ${outdated.join(", ")}. Upgrade them, and run 'k8s certs rotate' again.\n`,
+  ]
+    .filter(Boolean)
+    .join("");
 }
 
 function rotationText(state: AuthorityRotation): string {

@@ -1,8 +1,7 @@
-import { readFile } from "node:fs/promises";
 import type { RequestListener } from "node:http";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { exists } from "@k8sd/lib/read-file.ts";
+import { isLoopback } from "@k8sd/lib/ip.ts";
 import type { Core } from "../core/core.ts";
 import type { Paths } from "../core/host/paths.ts";
 import type { TlsListener } from "../core/http/listeners.ts";
@@ -17,6 +16,7 @@ import type { LocalNode } from "../core/node/record.ts";
 import type { Controller } from "../core/operations/controller.ts";
 import { runController } from "../core/operations/controller.ts";
 import type { Member } from "../core/subsystem.ts";
+import { readListenerCertificates } from "./read-listener-certificates.ts";
 import type { NamedSubsystem } from "./subsystems.ts";
 
 export interface MemberParts {
@@ -38,7 +38,7 @@ const listenerPeriodMs = 60_000;
  *      └─────────────────┘        └───pause────┘
  */
 export function createMemberRuntime(core: Core, parts: MemberParts): RunningMember {
-  const { open, close } = createListener(core, parts);
+  const { open, reload, close } = createListener(core, parts);
   let running:
     | { readonly stop: AbortController; readonly ended: Promise<unknown>; readonly connections: Connections }
     | undefined;
@@ -65,6 +65,7 @@ export function createMemberRuntime(core: Core, parts: MemberParts): RunningMemb
 
   return {
     open,
+    reload,
     close,
     pause,
     resume: () => {
@@ -116,23 +117,23 @@ function describeMember(node: LocalNode, { datastore, kube }: Connections, paths
 
 /** The TLS listener for other nodes. */
 function createListener(
-  { paths, log }: Core,
+  core: Core,
   { handler, drainTimeoutMs }: MemberParts,
-): Pick<MemberRuntime, "open" | "close"> {
+): Pick<MemberRuntime, "open" | "reload" | "close"> {
   let listener: TlsListener | undefined;
+  const isMember = (address: string): boolean =>
+    isLoopback(address) || core.members().some(({ addresses }) => addresses.includes(address));
   return {
     async open(address) {
       if (listener !== undefined) return;
       const target = splitHostPort(address);
       if (target === undefined) throw new AppError("internal", `cannot listen on ${address}: it is not ip:port`);
-      const { clusterCert, clusterKey, serverCert, serverKey } = paths;
-      // Tokens pin the cluster's certificate, which only control planes have. Workers use a certificate of their own.
-      const hasCluster = await exists(clusterKey);
-      const [cert, key] = await Promise.all(
-        (hasCluster ? [clusterCert, clusterKey] : [serverCert, serverKey]).map((path) => readFile(path, "utf8")),
-      );
-      listener = await listenTls({ ...target, cert: cert ?? "", key: key ?? "" }, handler);
-      log.info({ address }, "Listening");
+      listener = await listenTls({ ...target, ...(await readListenerCertificates(core)), isMember }, handler);
+      core.log.info({ address }, "Listening");
+    },
+    async reload() {
+      const certificates = await readListenerCertificates(core);
+      listener?.reload(certificates);
     },
     async close() {
       const open = listener;

@@ -109,6 +109,7 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
     kube: () => (self().kubernetes ? connections().kube() : undefined),
     runtime: {
       open: (address) => deps.runtime().open(address),
+      reload: () => deps.runtime().reload(),
       close: () => deps.runtime().close(),
       pause: () => deps.runtime().pause(),
       resume: () => deps.runtime().resume(),
@@ -118,6 +119,7 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
       forgetMesh(db);
       cluster.config.forget();
       await rm(paths.sharedImages, { recursive: true, force: true });
+      await rm(paths.revocations, { force: true });
       await forgetSpareKeys(paths);
       await removeDamagedNodeDbs(paths.nodeDb);
       await adopt();

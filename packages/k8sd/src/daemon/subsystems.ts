@@ -56,7 +56,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   add("stop-start", createStopStart);
   const auth = add("auth", createAuth).api;
   const configuration = add("configuration", createConfiguration).api;
-  const certificates = add("certificates", createCertificates, options.certificateLifetimeMs).api;
+  const certificates = add("certificates", createCertificates, { auth }, options.certificateLifetimeMs).api;
   const datastore = add("datastore", createDatastore, { certificates }).api;
   add("secrets", createSecrets);
   const membership = add("membership", createMembership, { datastore }).api;

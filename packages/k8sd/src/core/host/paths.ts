@@ -64,6 +64,8 @@ export function createPaths(options: PathsOptions) {
     sealKey: join(state, "seal.key"),
     /** kube-apiserver's keys for Secret objects. */
     encryptionConfig: join(state, "encryption-config.yaml"),
+    /** Removed nodes and revoked tokens, which a restore must not bring back. */
+    revocations: join(state, "revocations.json"),
     /** Identifies k8sd to the datastore. */
     datastoreClientCert: join(state, "datastore-client.crt"),
     datastoreClientKey: join(state, "datastore-client.key"),

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual, type X509Certificate } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
-import type { AccessRule } from "@k8sd/api-types";
+import { type AccessRule, bounds } from "@k8sd/api-types";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { assertNever } from "@k8sd/lib/assert-never.ts";
 import { keyFingerprint } from "../pki/keys.ts";
@@ -64,6 +64,12 @@ export async function checkAccess(
   }
 }
 
+/** The size of the body that k8sd reads from a client that `checkAccess` has let through. */
+export function bodyLimit(rule: AccessRule, trust: Trust): number {
+  if (trust === "all" || (rule !== "anyone" && rule !== "member")) return bounds.bodyBytes;
+  return trust === "worker" ? bounds.workerBodyBytes : bounds.strangerBodyBytes;
+}
+
 /** The client of an allowed request, for the audit log. */
 export function callerOf(rule: AccessRule, incoming: IncomingMessage, transport: Transport): Caller {
   const source = transport === "unix" ? "unix" : (incoming.socket.remoteAddress ?? "unknown");
@@ -71,7 +77,8 @@ export function callerOf(rule: AccessRule, incoming: IncomingMessage, transport:
     case "anyone": {
       const certificate = certificateOf(incoming);
       const shown = certificate && { key: keyFingerprint(certificate.publicKey), names: dnsNamesOf(certificate) };
-      return { actor: "anyone", source, ...shown };
+      const serverName = incoming.socket instanceof TLSSocket && incoming.socket.servername;
+      return { actor: "anyone", source, ...shown, ...(serverName ? { serverName } : {}) };
     }
     case "trusted":
     case "member":

@@ -6,7 +6,7 @@ import { failure, type Method, success } from "@k8sd/api-types";
 import { type Context, Hono } from "hono";
 import type { Logger } from "pino";
 import type { OperationRun } from "../operations/runner.ts";
-import { callerOf, checkAccess, type Transport, type Trust, trustIn } from "./access.ts";
+import { bodyLimit, callerOf, checkAccess, type Transport, type Trust, trustIn } from "./access.ts";
 import { decode, readBody } from "./body.ts";
 import type { Endpoint, RequestContext } from "./endpoint.ts";
 import { type FailureRule, HttpError, toAnswer } from "./errors.ts";
@@ -68,7 +68,7 @@ export function createHttpApp(
     await checkAccess(row.access, { trust, incoming }, gatekeeper, signal);
     const caller = callerOf(row.access, incoming, transport);
     const ctx = { requestId, caller, signal, log: log.child({ requestId }), id: c.req.param("id") ?? "" };
-    return respond(c, row, ctx);
+    return respond(c, row, ctx, () => readBody(incoming, bodyLimit(row.access, trust)));
   }
 
   function refuseBeforeInit(allowed: boolean): void {
@@ -85,14 +85,19 @@ export function createHttpApp(
     }
   }
 
-  async function respond(c: Context<Env>, row: Endpoint, ctx: RequestContext): Promise<Response> {
+  async function respond(
+    c: Context<Env>,
+    row: Endpoint,
+    ctx: RequestContext,
+    read: () => Promise<string>,
+  ): Promise<Response> {
     if ("raw" in row) {
-      const { status, body } = await row.raw(ctx, await readBody(c.env.incoming));
+      const { status, body } = await row.raw(ctx, await read());
       return json(body, status);
     }
     if ("file" in row) return fileAnswer(await row.file(ctx), c.env.incoming.headers.range);
     if ("text" in row) return new Response(await row.text(ctx), { headers: { "Content-Type": row.type } });
-    const request = row.request && decode(row.request, await readBody(c.env.incoming), row.strict, row.unreadable);
+    const request = row.request && decode(row.request, await read(), row.strict, row.unreadable);
     const streaming = c.env.incoming.headers.accept?.includes(eventStreamType) ?? false;
     const envelopeOf = (run: OperationRun<unknown>) =>
       run.result.then(success, (error: unknown) => failed(error, ctx.requestId, row.failure, request).envelope);

@@ -11,6 +11,8 @@ export interface Caller extends Actor {
   readonly key?: string;
   /** DNS names in the caller's certificate. The caller chose them itself. */
   readonly names?: readonly string[];
+  /** The server name of its TLS handshake, which names the certificate that a node has pinned. */
+  readonly serverName?: string;
 }
 
 /** Operations ignore `signal`: a closed connection does not stop a change, only a cancellation does. */

@@ -4,8 +4,9 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { dirname, join } from "node:path";
-import type { TLSSocket } from "node:tls";
+import { createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
 import { AppError, errorCode, isMissingFile } from "@k8sd/lib/app-error.ts";
+import { limitConnections } from "./limit-connections.ts";
 
 export interface Listener {
   /** Path of the socket, or `ip:port`. */
@@ -20,7 +21,14 @@ export interface TlsKeyPair {
   readonly key: string;
 }
 
-export interface TlsOptions extends TlsKeyPair {
+export interface TlsCertificates extends TlsKeyPair {
+  /** Other certificates, for clients that ask for them with a server name. */
+  readonly byName?: ReadonlyMap<string, TlsKeyPair>;
+}
+
+export interface TlsOptions extends TlsCertificates {
+  /** True for the address of a node of the cluster, whose connections other clients cannot displace. */
+  readonly isMember?: (address: string) => boolean;
   /** "" = all addresses. */
   readonly host: string;
   readonly port: number;
@@ -31,14 +39,14 @@ export interface TlsOptions extends TlsKeyPair {
 }
 
 export interface TlsListener extends Listener {
-  /** Uses another certificate for new connections. */
-  reload(pair: TlsKeyPair): void;
+  /** Uses other certificates for new connections. */
+  reload(certificates: TlsCertificates): void;
 }
 
 /** Limits for slow clients. No real client takes a minute to send a body. */
 const limits = { headersTimeout: 10_000, requestTimeout: 60_000, maxHeaderSize: 16 * 1024 } as const;
 
-/** Enough for all nodes of a large cluster. */
+/** On the unix socket, whose clients are trusted. */
 const maxConnections = 1024;
 
 const socketMode = 0o660;
@@ -95,17 +103,21 @@ export async function listenUnix(
  * keys with the members', and the agent API reads roles.
  */
 export async function listenTls(options: TlsOptions, handler: RequestListener): Promise<TlsListener> {
-  const { host, port, ca, http2 } = options;
+  const { host, port, ca, http2, isMember = () => false } = options;
   const context = ({ cert, key }: TlsKeyPair) => ({
     cert,
     key,
     minVersion: "TLSv1.2" as const,
     ...(ca === undefined ? {} : { ca }),
   });
+  const contexts = ({ byName = new Map<string, TlsKeyPair>() }: TlsCertificates): ReadonlyMap<string, SecureContext> =>
+    new Map([...byName].map(([name, pair]) => [name, createSecureContext(context(pair))]));
+  let named = contexts(options);
   const server = createTlsServer(
     {
       ...limits,
       ...context(options),
+      SNICallback: (name, choose) => choose(null, named.get(name)),
       requestCert: true,
       rejectUnauthorized: false,
       handshakeTimeout: limits.headersTimeout,
@@ -116,14 +128,17 @@ export async function listenTls(options: TlsOptions, handler: RequestListener): 
     handler,
   );
   if (http2 !== undefined) divertHttp2(server, http2);
-  server.maxConnections = maxConnections;
+  limitConnections(server, isMember);
   const close = closer(server);
   await listening(server, `${host}:${port}`, () => server.listen(port, ...(host === "" ? [] : [host])));
   const bound = server.address() as AddressInfo;
   const boundHost = bound.family === "IPv6" ? `[${bound.address}]` : bound.address;
   return {
     address: `${boundHost}:${bound.port}`,
-    reload: (pair) => server.setSecureContext(context(pair)),
+    reload: (certificates) => {
+      server.setSecureContext(context(certificates));
+      named = contexts(certificates);
+    },
     close,
   };
 }

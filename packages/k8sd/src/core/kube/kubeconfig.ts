@@ -1,14 +1,17 @@
 import { dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { hostPort } from "@k8sd/lib/address.ts";
+import { hostPort, urlHost } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { isLoopback } from "@k8sd/lib/ip.ts";
 import { readTextIfThere } from "@k8sd/lib/read-file.ts";
-import { parse, stringify } from "yaml";
+import { parse, parseDocument, stringify } from "yaml";
 
 interface KubeconfigCluster {
   /** `https://host:port` */
   readonly server: string;
   readonly certificateAuthority: string;
+  /** The name that the server's certificate must have. Default: the host of `server`. */
+  readonly serverName?: string;
 }
 
 /** A kubeconfig with one cluster and one user. The certificates and the key are PEM, without base64 around it. */
@@ -45,7 +48,11 @@ export function renderKubeconfig(content: KubeconfigContent | KubeconfigReferenc
       clusters: [
         {
           name: own.cluster,
-          cluster: { "certificate-authority-data": encode(content.certificateAuthority), server: content.server },
+          cluster: {
+            "certificate-authority-data": encode(content.certificateAuthority),
+            server: content.server,
+            "tls-server-name": content.serverName,
+          },
         },
       ],
       users: [{ name: own.user, user }],
@@ -95,14 +102,13 @@ export function referTo(credentials: string, text: string): string {
   const known = parseEither(text);
   if ("credentials" in known)
     return known.credentials === credentials ? text : renderKubeconfig({ ...known, credentials });
-  const { server, certificateAuthority, certificate, key } = known;
+  const { certificate, key, ...cluster } = known;
   const changes = [
     [`client-certificate-data: ${encode(certificate)}`, `client-certificate: ${credentials}`],
     [`client-key-data: ${encode(key)}`, `client-key: ${credentials}`],
   ] as const;
   // Other programs may have wrapped the lines.
-  if (!changes.every(([line]) => text.includes(line)))
-    return renderKubeconfig({ server, certificateAuthority, credentials });
+  if (!changes.every(([line]) => text.includes(line))) return renderKubeconfig({ ...cluster, credentials });
   return changes.reduce((changed, [line, other]) => changed.replaceAll(line, other), text);
 }
 
@@ -128,8 +134,10 @@ function parseContext(text: string): KubeconfigCluster & { readonly user: unknow
   const user = named(document, "users", textOf(context, "user"), "user");
   const server = textOf(cluster, "server");
   if (!URL.canParse(server) || new URL(server).protocol !== "https:") throw invalid("its server is not an https URL");
+  const serverName = field(cluster, "tls-server-name");
   return {
     server,
+    ...(typeof serverName === "string" && serverName !== "" ? { serverName } : {}),
     certificateAuthority: decode(cluster, "certificate-authority-data"),
     user,
   };
@@ -145,6 +153,18 @@ export function replaceCertificates(text: string, changes: Partial<Omit<Kubeconf
     .replaceAll(encode(known.key), encode(next.key));
   // Other programs may have wrapped the lines.
   return isDeepStrictEqual(parseKubeconfig(replaced), next) ? replaced : renderKubeconfig(next);
+}
+
+/** Sets the server name of k8sd's cluster, unless somebody has chosen a name or another server. Everything else stays. */
+export function withServerName(text: string, serverName: string): string {
+  const known = parseContext(text);
+  if (known.serverName !== undefined || !isLoopback(urlHost(known.server))) return text;
+  const document = parseDocument(text);
+  const clusters = field(document.toJS(), "clusters") as readonly unknown[];
+  const at = clusters.findIndex((entry) => field(entry, "name") === own.cluster);
+  if (at === -1) return text;
+  document.setIn(["clusters", at, "cluster", "tls-server-name"], serverName);
+  return document.toString({ lineWidth: 0 });
 }
 
 /** Replaces the CA of k8sd's cluster. */

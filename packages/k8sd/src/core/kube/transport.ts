@@ -49,6 +49,7 @@ export function createTransport(config: KubeconfigContent): Transport {
       const options: RequestOptions & Pick<ConnectionOptions, "secureContext"> = {
         agent,
         secureContext,
+        ...(config.serverName === undefined ? {} : { servername: config.serverName }),
         method: call.method,
         signal,
         headers: {

@@ -24,6 +24,8 @@ export interface JoinTokenRecord {
   readonly createdAt: number;
   readonly expiresAt: number;
   readonly revokedAt?: number;
+  /** ID of the control plane that gave it to a machine for a token of `k8s add-node`. */
+  readonly invitedBy?: string;
 }
 
 export type JoinTokenState = "valid" | "used-up" | "expired" | "revoked";

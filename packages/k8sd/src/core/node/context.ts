@@ -15,6 +15,8 @@ import type { LocalNode, Self } from "./record.ts";
 export interface MemberRuntime {
   /** Opens the listener for other nodes. Idempotent. */
   open(address: string): Promise<void>;
+  /** Makes an open listener use the present certificates. */
+  reload(): Promise<void>;
   close(): Promise<void>;
   /** Stops everything but the listener, so that an operation can use the datastore exclusively. */
   pause(): Promise<void>;

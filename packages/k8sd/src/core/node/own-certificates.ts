@@ -9,7 +9,6 @@ import {
   renderCredentials,
   renderKubeconfig,
   replaceCertificates,
-  serverUrl,
 } from "../kube/kubeconfig.ts";
 import { type AuthorityName, authorityTable } from "../pki/authority-table.ts";
 import { type Authority, issueCertificate } from "../pki/certificate.ts";
@@ -23,7 +22,7 @@ import type { PemPair, SuppliedPki } from "../pki/supplied.ts";
 import { unlessInvalid } from "../pki/unless-invalid.ts";
 import { withChain } from "../pki/with-chain.ts";
 import { readCertificates } from "../pki/x509.ts";
-import { nodeIdentityOf } from "./pki.ts";
+import { apiServerOf, nodeIdentityOf } from "./pki.ts";
 import type { LocalNode } from "./record.ts";
 
 /** A certificate that an authority of the cluster signs. */
@@ -102,7 +101,7 @@ export function withoutRemoved({ config }: LocalNode, names: SubjectAltNames): S
 async function newKubeconfig(node: Pick<LocalNode, "spec">, pair: PemPair): Promise<string> {
   const certificateAuthority = await readFile(authorityFile(node, "ca"), "utf8");
   return renderKubeconfig({
-    server: serverUrl(node.spec.loopback, node.spec.securePort),
+    ...apiServerOf(node.spec),
     certificateAuthority,
     ...pair,
   });

@@ -56,11 +56,19 @@ export function separateSigner(pki: SuppliedPki): Pick<Signing, "separate"> {
   return texts.some((pem) => pemDecode("CERTIFICATE", pem ?? "").length > 1) ? { separate: true } : {};
 }
 
-/** The kubeconfigs of the node's programs, which connect to the API server on loopback. */
+/**
+ * Components connect to the API server on loopback. On a worker, that is a relay over the network, and certificates that earlier
+ * releases gave to workers are valid for loopback addresses. So it requires a name that only API servers have.
+ */
+export function apiServerOf({ role, loopback, securePort }: NodeSpec): { server: string; serverName?: string } {
+  return { server: serverUrl(loopback, securePort), ...(role === "worker" ? { serverName: "kubernetes" } : {}) };
+}
+
+/** The kubeconfigs of the node's components. */
 export function kubeconfigFiles(spec: NodeSpec, pki: CompletedPki): readonly FileSpec[] {
   const { kubernetes } = spec.paths;
   return pki.kubeconfigs.flatMap(({ file, credentials, certificateAuthority, certificate, key }) => {
-    const cluster = { server: serverUrl(spec.loopback, spec.securePort), certificateAuthority };
+    const cluster = { ...apiServerOf(spec), certificateAuthority };
     const user = credentials === undefined ? { certificate, key } : { credentials };
     const config = { path: join(kubernetes, file), content: renderKubeconfig({ ...cluster, ...user }), mode: 0o600 };
     if (credentials === undefined) return [config];

@@ -26,6 +26,8 @@ export async function writeRotated(node: Node, secrets: SuppliedPki): Promise<bo
     [files.serviceAccountKey, marked.serviceAccountKey],
     [files.ca.crt, marked.ca],
     [files.etcdCa.crt, marked.etcdCa],
+    // It is the CA of kube-apiserver's webhooks.
+    [node.spec.paths.clusterCert, marked.ca],
   ]);
   let changed = false;
   const authority = secrets["ca-crt"] && sorted(secrets["ca-crt"]);
@@ -82,9 +84,12 @@ function authorityFiles({ spec }: Node, secrets: SuppliedPki): readonly FileSpec
     add(`${row.file}.key`, secrets[`${row.name}-key`]);
   }
   if (spec.role === "control-plane") {
-    const path = pkiFiles(spec.paths).serviceAccountKey;
-    const content = secrets["service-account-key"];
-    if (content) files.push({ path, content, mode: 0o600 });
+    const keys = [
+      [pkiFiles(spec.paths).serviceAccountKey, secrets["service-account-key"]],
+      [spec.paths.clusterKey, secrets["cluster-key"]],
+      [spec.paths.clusterCert, secrets["cluster-crt"]],
+    ] as const;
+    for (const [path, content] of keys) if (content) files.push({ path, content, mode: 0o600 });
   }
   return files;
 }

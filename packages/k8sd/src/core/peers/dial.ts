@@ -2,6 +2,7 @@ import { connect, type TLSSocket } from "node:tls";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError, errorCode, errorText } from "@k8sd/lib/app-error.ts";
 import { isIp } from "@k8sd/lib/ip.ts";
+import { serverNameFor } from "../pki/api-certificate.ts";
 import { constantTimeEqual, fingerprintOf } from "../pki/fingerprint.ts";
 import type { PemPair } from "../pki/supplied.ts";
 
@@ -28,6 +29,7 @@ export function createDialer({ addresses, fingerprint, identity }: DialOptions) 
     let limitMs = connectMs;
     const socket = connect({
       ...target,
+      servername: serverNameFor(fingerprint),
       cert: identity.certificate,
       key: identity.key,
       // The fingerprint identifies the server, not an authority.

@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { isIp } from "@k8sd/lib/ip.ts";
+import { isIp, isLoopback } from "@k8sd/lib/ip.ts";
 import type { AuthorityName } from "./authority-table.ts";
 import type { Usage } from "./certificate.ts";
 import { altNames, noNames, readSans, type Subject, type SubjectAltNames } from "./name-encoding.ts";
@@ -50,7 +50,7 @@ export interface CertificateRow {
   readonly stored: StoredIn;
   subject(node: NodeIdentity): Subject;
   names(node: NodeIdentity, role: NodeRole): SubjectAltNames;
-  /** "self": other nodes know its fingerprint, so it cannot be renewed and never ends. */
+  /** "self": other nodes know its fingerprint, so it is not renewed and never ends. */
   readonly issuer: AuthorityName | "self";
   readonly usages: readonly Usage[];
   /** Usages that a certificate supplied by the user needs. Default: `usages`. */
@@ -210,19 +210,28 @@ export function certificateRow(name: PairName): CertificateRow {
 
 const loopback = ["127.0.0.1", "::1"];
 
+/** The default names stay valid with another cluster domain, because clients may be configured with them. */
+export function apiServiceNames(clusterDomain: string): readonly string[] {
+  const service = "kubernetes.default.svc";
+  const domains = ["cluster", "cluster.local", clusterDomain];
+  return ["kubernetes", "kubernetes.default", service, ...domains.map((domain) => `${service}.${domain}`)];
+}
+
 function apiserverNames(node: NodeIdentity): SubjectAltNames {
   const extra = readSans(node.extraSans, "extra-sans");
-  const service = "kubernetes.default.svc";
-  // The default names stay valid with another cluster domain, because clients may be configured with them.
-  const services = ["kubernetes", "kubernetes.default", service, `${service}.cluster`, `${service}.cluster.local`];
   return altNames(
-    [...services, `${service}.${node.clusterDomain}`, node.nodeName, node.hostName, "localhost", ...extra.dns],
+    [...apiServiceNames(node.clusterDomain), node.nodeName, node.hostName, "localhost", ...extra.dns],
     [...node.addresses, ...node.serviceIps, ...loopback, ...extra.ip],
   );
 }
 
 function kubeletNames(node: NodeIdentity, role: NodeRole): SubjectAltNames {
-  const extra = role === "control-plane" ? readSans(node.extraSans, "extra-sans") : noNames;
+  if (role === "worker") {
+    // Clients reach the API server at a loopback address.
+    const { dns, ip } = altNames([node.nodeName, node.hostName], node.addresses);
+    return { dns, ip: ip.filter((address) => !isLoopback(address)) };
+  }
+  const extra = readSans(node.extraSans, "extra-sans");
   return altNames([node.nodeName, node.hostName, ...extra.dns], [...node.addresses, ...loopback, ...extra.ip]);
 }
 

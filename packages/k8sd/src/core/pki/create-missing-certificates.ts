@@ -128,8 +128,10 @@ function assemble(
     add("pki", "serviceaccount.key", key);
     cluster["service-account-key"] = key;
   }
-  const cross = checked.supplied["ca-cross-crt"];
-  if (controlPlane && cross !== undefined) cluster["ca-cross-crt"] = cross;
+  for (const key of controlPlane ? (["ca-cross-crt", "cluster-former"] as const) : []) {
+    const inherited = checked.supplied[key];
+    if (inherited !== undefined) cluster[key] = inherited;
+  }
   const url = checked.supplied["datastore-url"] ?? "";
   if (controlPlane && url !== "") {
     add("state", "datastore-url", url);

@@ -1,4 +1,5 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { isLoopback } from "@k8sd/lib/ip.ts";
 import { type Authority, issueCertificate } from "./certificate.ts";
 import { certificateRow, type PairName } from "./certificate-table.ts";
 import { parseCsr } from "./csr.ts";
@@ -29,7 +30,8 @@ export function checkRequest(name: PairName, csrPem: string, { node, role }: Pic
   const names = row.names(node, role);
   const foreign = [
     ...csr.names.dns.filter((dns) => !names.dns.includes(dns)),
-    ...csr.names.ip.filter((ip) => !names.ip.includes(ip)),
+    // Workers ask for loopback addresses too, and do not get them.
+    ...csr.names.ip.filter((ip) => !names.ip.includes(ip) && !isLoopback(ip)),
   ];
   if (foreign.length > 0) throw refuse(`${foreign.slice(0, 5).join(", ")} is not a name or address of the node`);
   return { row, csr, subject, names };

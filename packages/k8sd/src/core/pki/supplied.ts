@@ -21,6 +21,8 @@ export type PkiKey =
   | "service-account-key"
   /** The CA of the API servers, signed by its predecessor for clients that know only that one. */
   | "ca-cross-crt"
+  /** The earlier certificates of k8sd's API with their keys, in JSON. */
+  | "cluster-former"
   | "datastore-ca-crt"
   | "datastore-url";
 

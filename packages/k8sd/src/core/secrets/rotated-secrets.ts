@@ -1,6 +1,6 @@
 import { authorityTable } from "../pki/authority-table.ts";
 import { publicKeyPem } from "../pki/create-successors.ts";
-import type { SuppliedPki } from "../pki/supplied.ts";
+import type { PemPair, SuppliedPki } from "../pki/supplied.ts";
 import type { Seal } from "./seal.ts";
 
 /**
@@ -33,6 +33,10 @@ export interface RotationRecord {
   readonly isPaused?: boolean;
   /** In the phase "done": true when Kubernetes has the present CAs and tokens of the present key. */
   readonly isPublished?: boolean;
+  /** In the phase "done": true when an administrator has ended the old ones, and so all tokens end too. */
+  readonly endsTokens?: boolean;
+  /** In the phase "done": the nodes for which the key of k8sd's API stays, because their release cannot change it. */
+  readonly apiKeyKeptFor?: readonly string[];
   /** In the phase "seal": ID of the seal key that ends. */
   readonly sealKey?: string;
 }
@@ -41,6 +45,8 @@ export interface RotatedSecrets {
   readonly old: SuppliedPki;
   /** Absent in the phase "done". */
   readonly next?: SuppliedPki;
+  /** In the phase "done": the new certificate of k8sd's API. */
+  readonly api?: PemPair;
 }
 
 export const rotationPrefix = "k8sd/rotation/";

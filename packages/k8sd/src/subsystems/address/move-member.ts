@@ -1,19 +1,20 @@
 import type { MembersMovedRequest, MoveMemberRequest, MoveMemberResponse } from "@k8sd/api-types";
-import { normalizeAddress, splitHostPort } from "@k8sd/lib/address.ts";
-import { AppError } from "@k8sd/lib/app-error.ts";
-import { isIp } from "@k8sd/lib/ip.ts";
+import { splitHostPort } from "@k8sd/lib/address.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
+import { isIp, normalizeIp } from "@k8sd/lib/ip.ts";
 import type { Paths } from "../../core/host/paths.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
-import { type ContactOf, replaceRemedy } from "../../core/mesh/contact.ts";
+import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { NodeContext } from "../../core/node/context.ts";
 import { nodeIdOf } from "../../core/node/key.ts";
 import type { Audit } from "../../core/node-db/audit.ts";
 import { refuseTakenPeer } from "../../core/peers/mesh-members.ts";
 import type { Roster } from "../../core/peers/roster.ts";
 import { presentOf, readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
+import { refuseForeignNames } from "../certificates/claimed-names.ts";
+import { readServedNames } from "../certificates/publish-served-names.ts";
 import { signableRequests, workerPki } from "../certificates/worker-pki.ts";
-import { refuseServed, servedNames } from "../membership/join/refuse-taken-addresses.ts";
 
 export interface MovesDeps extends Pick<NodeContext, "now" | "seal" | "connections"> {
   readonly paths: Paths;
@@ -40,23 +41,32 @@ export function createMoves(deps: MovesDeps) {
       { key, source }: { readonly key?: string; readonly source: string },
       signal: AbortSignal,
     ): Promise<MoveMemberResponse> {
-      const ledger = createLedger(await deps.connections().datastore());
+      const datastore = await deps.connections().datastore();
+      const ledger = createLedger(datastore);
       const [members, config] = await Promise.all([ledger.members(signal), ledger.config(signal)]);
       const member = await memberOf(key, members);
-      const { addresses, "k8sd-address": k8sdAddress, requests } = request;
-      refuseAddresses(member, { addresses, k8sdAddress, source }, members, deps.contact);
-      refuseServed({ ...member, addresses, k8sdAddress }, await servedNames(deps.paths), members);
-      refuseTakenPeer({ id: member.id, meshPeer: request["mesh-peer"] }, members);
+      const { "k8sd-address": k8sdAddress, requests } = request;
+      const addresses = readAddresses(request);
       if (config === undefined) throw new AppError("unavailable", "cannot change an address: no cluster is recorded");
-      const claim = { ...member, addresses, k8sdAddress, nodeId: member.id, secret: "", source };
+      const claim = { ...member, addresses, k8sdAddress, nodeId: member.id, source };
+      const details = { from: member.addresses.join(", "), to: addresses.join(", "), source };
+      const audit = (outcome: string): void =>
+        deps.audit.record({ actor: `node ${member.id}`, action: "member.move", outcome, details });
+      const served = await readServedNames(deps.paths, datastore, members, signal);
+      try {
+        refuseForeignNames(claim, { config, members, served, contact: deps.contact });
+        refuseTakenPeer({ id: member.id, meshPeer: request["mesh-peer"] }, members);
+      } catch (error) {
+        audit(errorText(error));
+        throw error;
+      }
       const secrets =
         Object.keys(requests).length === 0 ? undefined : await readClusterSecrets(deps.paths, await deps.seal());
       const pki =
         secrets === undefined ? {} : workerPki(secrets, claim, signableRequests(secrets, requests), config, deps.now());
       const meshPeer = request["mesh-peer"] ?? member.meshPeer;
       await ledger.update(member.id, { addresses, k8sdAddress, ...(meshPeer && { meshPeer }) }, signal);
-      const details = { from: member.addresses.join(", "), to: addresses.join(", "), source };
-      deps.audit.record({ actor: `node ${member.id}`, action: "member.move", outcome: "ok", details });
+      audit("ok");
       return { pki: presentOf(pki) };
     },
 
@@ -75,28 +85,8 @@ export function createMoves(deps: MovesDeps) {
   };
 }
 
-function refuseAddresses(
-  self: MemberRecord,
-  { addresses, k8sdAddress, source }: Pick<MemberRecord, "addresses" | "k8sdAddress"> & { readonly source: string },
-  members: readonly MemberRecord[],
-  contact: ContactOf,
-): void {
+function readAddresses({ addresses, "k8sd-address": k8sdAddress }: MoveMemberRequest): readonly string[] {
   const listener = splitHostPort(k8sdAddress);
-  if (listener === undefined || ![...addresses, listener.host].every(isIp)) {
-    throw new AppError("invalid", "cannot change an address: the new one is not an IP address", { field: "address" });
-  }
-  // The caller proves that it has its source address, whatever the ledger says: nodes may have swapped addresses.
-  const proven = normalizeAddress(source);
-  const claimed = addresses.filter((address) => address !== proven);
-  const other = members.find(
-    ({ id, state, addresses: taken }) =>
-      id !== self.id && state !== "removed" && taken.some((address) => claimed.includes(address)),
-  );
-  if (other === undefined) return;
-  throw new AppError("conflict", `cannot use the address of ${other.name}`, {
-    field: "address",
-    remedy:
-      replaceRemedy(other.name, contact(other.id), "try again") ??
-      `Choose another address for ${self.name} with 'k8s set-address'.`,
-  });
+  if (listener !== undefined && [...addresses, listener.host].every(isIp)) return addresses.map(normalizeIp);
+  throw new AppError("invalid", "cannot change an address: the new one is not an IP address", { field: "address" });
 }

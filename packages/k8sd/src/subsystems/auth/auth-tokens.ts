@@ -1,6 +1,7 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import type { LedgerStore } from "../../core/ledger/store.ts";
+import { revoking } from "../../core/ledger/revocations.ts";
+import { type LedgerStore, untilSwapped } from "../../core/ledger/store.ts";
 import type { Seal } from "../../core/secrets/seal.ts";
 
 export interface TokenUser {
@@ -9,13 +10,15 @@ export interface TokenUser {
 }
 
 interface TokenRecord extends TokenUser {
-  /** Number of tokens that this user with these groups has had, so that a revoked token is never issued again. */
+  /** Number of tokens that this user with these groups has had. */
   readonly generation: number;
 }
 
 interface UserRecord {
   readonly generation: number;
   readonly revoked: boolean;
+  /** Makes each token another one, also after a restore has reset the generation. Absent in records of earlier releases. */
+  readonly nonce?: string;
 }
 
 const prefix = "token::";
@@ -23,49 +26,81 @@ const tokens = "k8sd/auth-tokens/by-hash/";
 const users = "k8sd/auth-tokens/by-user/";
 
 export interface AuthTokens {
-  /** Returns the same token for the same user and groups until it is revoked. */
-  create(user: TokenUser, signal: AbortSignal): Promise<string>;
-  revoke(token: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Returns the same token for the same user and groups until it is revoked.
+   * @param onNew called when the token is a new one
+   */
+  create(user: TokenUser, signal: AbortSignal, onNew?: () => void): Promise<string>;
+  /**
+   * Also revokes the other tokens of its user with the same groups, who gets another one after a rotation of the seal key.
+   * @returns the user; undefined for an unknown token
+   */
+  revoke(token: string, signal: AbortSignal): Promise<TokenUser | undefined>;
+  /** @returns the number of revoked tokens */
+  revokeAll(signal: AbortSignal): Promise<number>;
   check(token: string, signal: AbortSignal): Promise<TokenUser | undefined>;
 }
 
 /** Tokens for kube-apiserver's webhook. They are derived from the seal key, and the datastore contains only their hashes. */
-export function createAuthTokens(store: Pick<LedgerStore, "read" | "write">, seal: Seal): AuthTokens {
+export function createAuthTokens(store: LedgerStore, seal: Seal, now: () => number): AuthTokens {
   const hashKey = (token: string): string => tokens + createHash("sha256").update(token).digest("hex");
   const userKey = (user: TokenUser): string =>
     users +
     createHash("sha256")
       .update(JSON.stringify([user.username, user.groups]))
       .digest("hex");
-  const tokenOf = (user: TokenUser, generation: number): string =>
-    prefix + seal.derive(JSON.stringify(["auth-token", user.username, user.groups, generation])).slice(0, 40);
+  const tokenOf = (user: TokenUser, { generation, nonce }: UserRecord): string => {
+    const input = ["auth-token", user.username, user.groups, generation, ...(nonce === undefined ? [] : [nonce])];
+    return prefix + seal.derive(JSON.stringify(input)).slice(0, 40);
+  };
+
+  async function create(user: TokenUser, signal: AbortSignal, onNew?: () => void): Promise<string | undefined> {
+    const key = userKey(user);
+    const seen = await store.read<UserRecord>(key, signal);
+    const known = seen && tokenOf(user, seen.value);
+    if (known !== undefined && (await store.read(hashKey(known), signal)) !== undefined) return known;
+    const generation = (seen?.value.generation ?? 0) + 1;
+    const value: UserRecord = { generation, revoked: false, nonce: randomUUID() };
+    const token = tokenOf(user, value);
+    const writes = [
+      { key, value },
+      { key: hashKey(token), value: { ...user, generation } satisfies TokenRecord },
+    ];
+    if ((await store.swap([{ key, seen }], writes, signal)) === undefined) return undefined;
+    onNew?.();
+    return token;
+  }
+
+  async function revokeKeys(keys: readonly string[], isMeant: (user: TokenUser) => boolean, signal: AbortSignal) {
+    for (const key of keys) {
+      const record = (await store.read<TokenRecord>(key, signal))?.value;
+      if (record === undefined || !isMeant(record)) continue;
+      // Earlier releases derive the next token from this record alone.
+      const known = (await store.read<UserRecord>(userKey(record), signal))?.value;
+      const value: UserRecord = { generation: known?.generation ?? record.generation, revoked: true };
+      await store.write([{ key: userKey(record), value }, ...revoking({ key, value: undefined }, now())], signal);
+    }
+  }
 
   return {
-    create: async (wanted, signal) => {
+    create: async (wanted, signal, onNew) => {
       const user = checked(wanted);
-      const known = (await store.read<UserRecord>(userKey(user), signal))?.value;
-      const generation = known === undefined ? 1 : known.generation + (known.revoked ? 1 : 0);
-      const token = tokenOf(user, generation);
-      await store.write(
-        [
-          { key: userKey(user), value: { generation, revoked: false } satisfies UserRecord },
-          { key: hashKey(token), value: { ...user, generation } satisfies TokenRecord },
-        ],
-        signal,
-      );
-      return token;
+      return untilSwapped("create a token", signal, () => create(user, signal, onNew));
     },
     revoke: async (token, signal) => {
       if (token === "") throw new AppError("invalid", "token cannot be empty", { field: "token" });
-      const record = (await store.read<TokenRecord>(hashKey(token), signal))?.value;
-      if (record === undefined) return;
-      await store.write(
-        [
-          { key: userKey(record), value: { generation: record.generation, revoked: true } satisfies UserRecord },
-          { key: hashKey(token), value: undefined },
-        ],
-        signal,
-      );
+      const key = hashKey(token);
+      const record = (await store.read<TokenRecord>(key, signal))?.value;
+      if (record === undefined) return undefined;
+      // This token comes last, so that a repeated call finishes an interrupted one.
+      const keys = [...(await store.keys(tokens, signal)).filter((other) => other !== key), key];
+      await revokeKeys(keys, (user) => userKey(user) === userKey(record), signal);
+      return { username: record.username, groups: record.groups };
+    },
+    revokeAll: async (signal) => {
+      const keys = await store.keys(tokens, signal);
+      await revokeKeys(keys, () => true, signal);
+      return keys.length;
     },
     check: async (token, signal) => {
       if (!token.startsWith(prefix)) return undefined;

@@ -7,9 +7,9 @@ export function capiRoutes(api: Pick<AuthApi, "setCapiAuthToken">): readonly End
   return [
     answers(
       "setCapiAuthToken",
-      async ({ signal }, { token }) => {
+      async ({ caller, signal }, { token }) => {
         if (token === "") throw new AppError("invalid", "token cannot be empty", { field: "token" });
-        await api.setCapiAuthToken(token, signal);
+        await api.setCapiAuthToken(token, signal, caller);
         return {};
       },
       { failure: always(500, "") },

@@ -11,18 +11,18 @@ export function tokenRoutes(api: Pick<AuthApi, "createToken" | "revokeToken" | "
   return [
     answers(
       "createAuthToken",
-      async ({ signal }, request) => {
+      async ({ caller, signal }, request) => {
         checkUser(request);
-        return { token: await api.createToken(request, signal) };
+        return { token: await api.createToken(request, signal, caller) };
       },
       { failure: always(500, "database transaction failed: ") },
     ),
 
     answers(
       "revokeAuthToken",
-      async ({ signal }, { token }) => {
+      async ({ caller, signal }, { token }) => {
         if (token === "") throw new AppError("invalid", "failed to delete token from database: token cannot be empty");
-        await api.revokeToken(token, signal);
+        await api.revokeToken(token, signal, caller);
         return null;
       },
       { failure: always(500, "failed to revoke auth token: database transaction failed: ") },

@@ -6,6 +6,7 @@ import type { Subsystem } from "../../core/subsystem.ts";
 import { createSnapshots } from "./api.ts";
 import { createFetchExecutors } from "./fetch-executors.ts";
 import { fetchSnapshotOperation } from "./fetch-plan.ts";
+import { createRevocationsCopy } from "./restore/copy-revocations.ts";
 import { createRestore } from "./restore/restore.ts";
 import { createRebuildExecutors, createRestoreExecutors } from "./restore/restore-executors.ts";
 import { rebuildSteps, restoreOperation } from "./restore/restore-plan.ts";
@@ -18,8 +19,9 @@ import { saveScheduledSnapshots } from "./save-scheduled-snapshots.ts";
 export function createBackup(core: Core): Subsystem {
   const { members, nodeForm, notices, log, now } = core;
   const snapshots = createSnapshots(core);
+  const revocations = createRevocationsCopy(core.paths);
   return {
-    routes: backupRoutes(snapshots, createRestore(core)),
+    routes: backupRoutes(snapshots, createRestore(core, revocations), core.audit),
     operations: [
       operation(saveSnapshotOperation, { input: storedAsIs(), executors: createSaveExecutors(core) }),
       operation(fetchSnapshotOperation, { input: storedAsIs(), executors: createFetchExecutors(core) }),
@@ -29,7 +31,8 @@ export function createBackup(core: Core): Subsystem {
       }),
       operation(rebuildSteps, { input: nodeForm, executors: createRebuildExecutors(core) }),
     ],
-    memberControllers: ({ node, isControlPlane }) => [
+    memberControllers: ({ node, isControlPlane, datastore }) => [
+      isControlPlane && revocations.controller(datastore),
       isControlPlane && saveScheduledSnapshots(node.nodeId, { snapshots, members, notices, log, now }),
     ],
   };

@@ -3,10 +3,16 @@ import { toMs } from "@k8sd/lib/duration.ts";
 import { cleanHostname } from "../../core/config/hostname.ts";
 import { answers, type Endpoint, starts } from "../../core/http/endpoint.ts";
 import { orBadRequest } from "../../core/http/errors.ts";
+import type { Audit } from "../../core/node-db/audit.ts";
+import { recordAudit } from "../../core/node-db/record-audit.ts";
 import type { Snapshots } from "./api.ts";
 import type { Restore } from "./restore/restore.ts";
 
-export function backupRoutes(snapshots: Snapshots, restore: Restore): readonly Endpoint[] {
+export function backupRoutes(
+  snapshots: Snapshots,
+  restore: Restore,
+  audit: Pick<Audit, "record">,
+): readonly Endpoint[] {
   return [
     answers("createSnapshotKey", ({ signal }, request) => snapshots.createKey(request, signal)),
     answers("listSnapshots", ({ signal }, request) => snapshots.list(request, signal)),
@@ -32,9 +38,11 @@ export function backupRoutes(snapshots: Snapshots, restore: Restore): readonly E
     answers("planRestore", ({ signal }, request) =>
       restore.planRestore({ ...toOrder(request), force: false, timeoutMs: 0 }, signal),
     ),
-    starts("restoreSnapshot", ({ requestId }, { force, timeout, ...request }) =>
-      restore.restore({ ...toOrder(request), force, timeoutMs: toMs(timeout) }, { requestId }),
-    ),
+    starts("restoreSnapshot", ({ requestId, caller }, { force, timeout, ...request }) => {
+      const run = restore.restore({ ...toOrder(request), force, timeoutMs: toMs(timeout) }, { requestId });
+      recordAudit(audit, caller, { action: "snapshot.restore", details: { path: request.path } }, run.result);
+      return run;
+    }),
   ];
 }
 

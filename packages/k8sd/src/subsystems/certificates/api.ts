@@ -1,6 +1,7 @@
 import type { CertificatesStatusResponse } from "@k8sd/api-types";
 import type { Core } from "../../core/core.ts";
 import { requireKubernetes } from "../../core/node/require-kubernetes.ts";
+import type { AuthApi } from "../auth/api.ts";
 import { approveRequests } from "./approve.ts";
 import { listSigningRequests } from "./list-signing-requests.ts";
 import type { RefreshDeps } from "./refresh.ts";
@@ -14,7 +15,11 @@ import { certificatesStatus } from "./status.ts";
 export type CertificatesApi = ReturnType<typeof createCertificatesApi>;
 
 /** @param writer for everything that writes this node's certificates */
-export function createCertificatesApi(core: Core, writer: RefreshDeps & Pick<WorkerSigningDeps, "lifetimeMs">) {
+export function createCertificatesApi(
+  core: Core,
+  writer: RefreshDeps & Pick<WorkerSigningDeps, "lifetimeMs">,
+  auth: AuthApi,
+) {
   const { audit, connections, host, identity, isBusy, log, member, notices, now, paths, roster, seal } = core;
   const { exclusive, link, renewed, lifetimeMs } = writer;
   const sealKey = createSealKey(core);
@@ -33,6 +38,7 @@ export function createCertificatesApi(core: Core, writer: RefreshDeps & Pick<Wor
     },
     authorities: createAuthorities({
       audit,
+      auth,
       connections,
       exclusive,
       host,
@@ -46,6 +52,7 @@ export function createCertificatesApi(core: Core, writer: RefreshDeps & Pick<Wor
       now,
       renewed,
       roster,
+      runtime: core.runtime,
       seal,
       sealKey,
     }),

@@ -2,8 +2,10 @@ import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { Core } from "../../core/core.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
+import type { AuthApi } from "../auth/api.ts";
 import type { CertificatesApi } from "./api.ts";
 import { createCertificatesApi } from "./api.ts";
+import { publishServedNames } from "./publish-served-names.ts";
 import { renewCertificates } from "./renew-certificates.ts";
 import { followCaRotation } from "./rotate-ca/follow-ca-rotation.ts";
 import { followSealKey } from "./rotate-seal-key/follow-seal-key.ts";
@@ -20,6 +22,7 @@ const firstRenewalMs = 5_000;
  */
 export function createCertificates(
   core: Core,
+  uses: { readonly auth: AuthApi },
   lifetimeMs: number | undefined,
 ): Subsystem & { readonly api: CertificatesApi } {
   const { active, audit, connections, host, journal, link, log, member, members, notices, now, seal } = core;
@@ -42,7 +45,7 @@ export function createCertificates(
     // Interrupted operations need valid certificates, so the first renewal does not wait for them.
     isBusy: (): boolean => isPrepared && core.isBusy(),
   };
-  const api = createCertificatesApi(core, writer);
+  const api = createCertificatesApi(core, writer, uses.auth);
   const renewal = renewCertificates(writer);
   return {
     api,
@@ -56,6 +59,7 @@ export function createCertificates(
     memberControllers: ({ role, isControlPlane, hasApiServer, afterApiServer, datastore, kube }) => [
       followCaRotation(role, api.authorities),
       isControlPlane && followSealKey(api.sealKey),
+      isControlPlane && publishServedNames(core.self, datastore),
       hasApiServer && afterApiServer(signRequests({ host, log, now, seal, node: core.self, members, datastore, kube })),
     ],
     metrics: () => certificateMetrics(core.self()),

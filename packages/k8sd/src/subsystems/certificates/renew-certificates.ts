@@ -40,6 +40,7 @@ import {
   type PresentCertificate,
   unreadableNotice,
 } from "./certificate-notices.ts";
+import { requireApiServerName } from "./require-api-server-name.ts";
 
 export interface RenewalDeps extends Pick<NodeContext, "host" | "log" | "notices" | "now" | "seal"> {
   /** Undefined before a bootstrap or join, and on a cloned machine. */
@@ -241,6 +242,7 @@ export function renewCertificates(deps: RenewalDeps): Controller {
   async function look(node: LocalNode, names: NodeIdentity, signal: AbortSignal): Promise<void> {
     const begun = performance.now();
     const writtenBefore = written;
+    await requireApiServerName(node);
     let found = await readPresent(node);
     // Only at the second look, because a person or an interrupted operation may be replacing the files.
     const deleted = found.missing.filter((row) => missingBefore.includes(row));

@@ -6,6 +6,7 @@ import { nodeIdOf } from "../../core/node/key.ts";
 import type { Audit } from "../../core/node-db/audit.ts";
 import type { Roster } from "../../core/peers/roster.ts";
 import { presentOf, readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
+import { refuseForeignNames } from "./claimed-names.ts";
 import { requestedLifetime } from "./requested-lifetime.ts";
 import { signableRequests, workerPki } from "./worker-pki.ts";
 
@@ -33,6 +34,7 @@ export function createWorkerSigning(deps: WorkerSigningDeps) {
     }
     const secrets = await readClusterSecrets(deps.paths, await deps.seal());
     const { config } = deps.member().node;
+    refuseForeignNames(worker, { config, members: deps.roster.members() });
     const claim = { nodeId: worker.id, name: worker.name, addresses: worker.addresses };
     const lifetimeMs = seconds === undefined ? deps.lifetimeMs : requestedLifetime(seconds, deps.now());
     const signable = signableRequests(secrets, requests);

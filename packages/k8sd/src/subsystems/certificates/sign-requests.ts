@@ -19,6 +19,7 @@ import { lifetimes } from "../../core/pki/lifetimes.ts";
 import { checkRequest, signRequest } from "../../core/pki/sign-request.ts";
 import type { SuppliedPki } from "../../core/pki/supplied.ts";
 import { readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
+import { refuseForeignNames } from "./claimed-names.ts";
 import { requestedLifetime } from "./requested-lifetime.ts";
 import { identityOf } from "./worker-pki.ts";
 
@@ -39,9 +40,15 @@ const signers: Readonly<Record<string, PairName>> = {
   "k8sd.io/kube-proxy-client": "kube-proxy-client",
 };
 
+/** A conflict without a field is one of Kubernetes, about a concurrent change of the request. */
+const isRefusal = (error: unknown): error is AppError =>
+  error instanceof AppError &&
+  !error.retryable &&
+  (["forbidden", "invalid"].includes(error.kind) || (error.kind === "conflict" && error.field !== undefined));
+
 /**
  * Signs the requests that nodes make in Kubernetes with k8sd's signers, after an approval. Each is checked with the cluster's record
- * of the node, whoever approved it. k8sd's own nodes do not need this (lifecycle/certificates/sign-for-worker.ts).
+ * of the node, whoever approved it. k8sd's own nodes do not need this (sign-for-worker.ts).
  */
 export function signRequests(deps: RequestSignerDeps): Controller {
   /**
@@ -56,6 +63,7 @@ export function signRequests(deps: RequestSignerDeps): Controller {
     if (name === undefined || !groups.includes("system:nodes")) throw refuse("no node made it");
     const member = deps.members().find((each) => each.name === name && each.state === "active");
     if (member === undefined) throw refuse(`${name} is not a member of this cluster`);
+    refuseForeignNames(member, { config: deps.node().config, members: deps.members() });
     const wanted = ["digital signature", "key encipherment", ...row.usages.map((usage) => `${usage} auth`)];
     if (usages.length !== wanted.length || !wanted.every((usage) => usages.some((given) => given === usage)))
       throw refuse(`its usages are not ${wanted.join(", ")}`);
@@ -98,8 +106,7 @@ export function signRequests(deps: RequestSignerDeps): Controller {
         deps.log.info({ request: name }, "Signed a certificate request");
       }
     } catch (error) {
-      if (!(error instanceof AppError) || error.retryable || !["forbidden", "invalid"].includes(error.kind))
-        throw error;
+      if (!isRefusal(error)) throw error;
       const reason = errorReport(error);
       if (isApproved) await write("status", add("Failed", "K8sdDeny", reason));
       else await write("approval", add("Denied", "K8sdDeny", reason));

@@ -111,8 +111,9 @@ export function createImagesApi(deps: ImagesDeps) {
         throw new AppError("forbidden", "cannot record images: the caller is not a member of this cluster");
       }
       const records = createImageArchives(await datastore());
-      await records.report({ id, archives }, signal);
       let all = await records.list(signal);
+      const known = Object.entries(archives).filter(([reported]) => all.some((archive) => archive.id === reported));
+      await records.report({ id, archives: Object.fromEntries(known) }, signal);
       if (all.some((archive) => isSuperseded(archive, all))) {
         await records.removeSuperseded(signal);
         all = await records.list(signal);

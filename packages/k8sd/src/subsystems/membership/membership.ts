@@ -77,7 +77,7 @@ export function createMembership(
 
   return {
     api,
-    routes: [...bootstrapRoutes(api), ...joinTokenRoutes(api), ...memberRoutes(api)],
+    routes: [...bootstrapRoutes(api), ...joinTokenRoutes(api), ...memberRoutes(api, core.audit)],
     operations: [
       operation(bootstrapOperation, { input: core.nodeForm, executors: createBootstrapExecutors(core) }),
       operation(joinOperation, { input: core.nodeForm, executors: createJoinExecutors(core) }),
@@ -94,7 +94,7 @@ export function createMembership(
       member.node.kubernetes && member.afterApiServer(keepRegistered(member)),
       ...(member.isControlPlane
         ? onControlPlane(member)
-        : [pollMembers(member.node, core), member.node.kubernetes && followApiServers(member.node, core)]),
+        : [pollMembers(core.self, core), member.node.kubernetes && followApiServers(member.node, core)]),
     ],
     close: api.invitations.close,
   };

@@ -15,7 +15,7 @@ const slowPollMs = 60_000;
 
 /** On workers: asks any control plane for the members while the mesh does not deliver them. */
 export function pollMembers(
-  input: LocalNode,
+  self: () => LocalNode,
   deps: {
     readonly roster: Pick<Roster, "members" | "replace">;
     readonly mesh: Pick<MemberMesh, "isCurrent">;
@@ -24,7 +24,7 @@ export function pollMembers(
     readonly config: Pick<KnownConfig, "hear">;
   },
 ): Controller {
-  let known: readonly string[] = input.via?.addresses ?? [];
+  let known: readonly string[] = self().via?.addresses ?? [];
   let askedAt = Number.NEGATIVE_INFINITY;
   return {
     name: "poll-members",
@@ -35,6 +35,7 @@ export function pollMembers(
         .members()
         .flatMap(({ role, k8sdAddress }) => (role === "control-plane" ? [k8sdAddress] : []));
       const addresses = [...new Set([...latest, ...known])];
+      const input = self();
       const link = peerClientOf(input, deps, { addresses, retryForMs: 0 });
       const answer = await link.members(signal);
       const { "cluster-config": config } = answer;

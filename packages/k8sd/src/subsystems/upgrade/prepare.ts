@@ -31,13 +31,31 @@ export interface PreparedUpgrade {
 
 const forSnaps = "For a snap, run 'sudo /snap/k8s/current/install.sh --stage FILE'.";
 
-/** Plans the upgrade to the newest release that waits on a node. */
-export function prepareUpgrade(candidates: readonly Candidate[]): PreparedUpgrade {
+const newest = (releases: readonly Release[]): Release | undefined =>
+  releases.toSorted((a, b) => compareReleases(b, a))[0];
+
+/** The control planes decide the release. Without one waiting there, workers catch up with them. */
+function findTarget(candidates: readonly Candidate[]): Release | undefined {
+  const planes = candidates.flatMap(({ role, report }) => (role === "control-plane" && report ? [report] : []));
+  const running = newest(planes.flatMap(({ current }) => current ?? []));
   const waiting = candidates.flatMap(({ report }) => report?.next ?? []);
-  const [to] = waiting.toSorted((a, b) => compareReleases(b, a));
+  return (
+    newest(planes.flatMap(({ next }) => next ?? [])) ??
+    newest(waiting.filter((release) => running !== undefined && compareReleases(release, running) <= 0))
+  );
+}
+
+/** Plans the upgrade to the newest release that waits on a control plane. */
+export function prepareUpgrade(candidates: readonly Candidate[]): PreparedUpgrade {
+  const to = findTarget(candidates);
   if (to === undefined) {
+    const ahead = candidates.flatMap(({ name, report }) => (report?.next === undefined ? [] : [name]));
+    const reason =
+      ahead.length === 0
+        ? "no other release waits on any node"
+        : `a newer release waits on ${ahead.join(", ")}, but on no control plane`;
     const remedy = `Run 'sudo ./install.sh --stage' of the new release on every node. ${forSnaps}`;
-    return { to, nodes: [], problems: [{ reason: "no other release waits on any node", remedy }] };
+    return { to, nodes: [], problems: [{ reason, remedy }] };
   }
   const ordered = candidates.toSorted((a, b) => a.role.localeCompare(b.role) || a.name.localeCompare(b.name));
   const checked = ordered.map((candidate) => checkNode(candidate, to));

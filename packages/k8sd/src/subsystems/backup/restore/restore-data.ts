@@ -12,6 +12,7 @@ import { makeEtcdData } from "../../datastore/migrate/new-datastore.ts";
 import type { ManagedEngine } from "../../datastore/migrate/plan.ts";
 import { keysFor } from "../format/key.ts";
 import { loadSnapshot } from "../format/load.ts";
+import { readRevoked } from "./copy-revocations.ts";
 import { adoptRestoredLedger, type RestoredLedger } from "./restore-ledger.ts";
 import type { RestoreFacts } from "./restore-plan.ts";
 
@@ -74,6 +75,7 @@ export async function adoptLedgerAs(
       meshPeer: deps.nodeKey.meshPeer,
       versions: await deps.versions(signal),
     },
+    revoked: await readRevoked(deps.host.paths),
     podSubnetIndex,
     engine: spec.datastore.engine as ManagedEngine,
     epoch,

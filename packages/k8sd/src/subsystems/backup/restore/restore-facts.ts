@@ -22,12 +22,14 @@ import {
 import { checkNodePki, signingOf } from "../../../core/node/pki.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import { describeNode, loopbackOf, newDatastore, nodeFacts } from "../../../core/node/spec.ts";
+import { apiPairsOf } from "../../../core/pki/api-certificate.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
 import { withoutOutdated } from "../../../core/pki/without-outdated.ts";
 import type { ManagedEngine } from "../../datastore/migrate/plan.ts";
 import { backupDirectory } from "../../recovery/survey.ts";
 import type { SnapshotContent } from "../format/inspect.ts";
 import { type ClusterSecrets, decodeClusterSecrets } from "../secrets.ts";
+import type { RemovedNodes } from "./copy-revocations.ts";
 import { restoreOutcomeOf } from "./restore-ledger.ts";
 
 /** The cluster in a snapshot. */
@@ -66,13 +68,17 @@ export function describeRestore(
     readonly node: { readonly id: string; readonly name: string };
     readonly engine: ManagedEngine;
     readonly epoch: number;
+    readonly removed?: RemovedNodes;
     readonly backup?: string;
     readonly refusal?: NonNullable<RestorePlan["refusal"]>;
   },
 ): RestorePlan {
   const { header, totals } = saved.content;
   const named = (outcome: string): string[] =>
-    saved.members.flatMap((member) => (restoreOutcomeOf(member, to.node) === outcome ? [member.name] : [])).sort();
+    saved.members
+      .flatMap((member) => (restoreOutcomeOf(member, to.node, to.removed) === outcome ? [member.name] : []))
+      .sort();
+  const since = named("removed-since");
   return {
     mode: to.mode,
     node: to.node.name,
@@ -84,6 +90,7 @@ export function describeRestore(
     keys: totals.keys,
     kept: named("kept"),
     removed: named("removed"),
+    ...(since.length === 0 ? {} : { "removed-since": since }),
     ...(to.backup === undefined ? {} : { backup: to.backup }),
     ...(to.refusal === undefined ? {} : { refusal: to.refusal }),
   };
@@ -196,7 +203,7 @@ function managedPki(pki: SuppliedPki): SuppliedPki {
 }
 
 /**
- * The same cluster has the same certificate for k8sd, which is never replaced, because names can repeat. Without it the CAs are
+ * The same cluster has or had the same certificate for k8sd's API, because names can repeat. Without it the CAs are
  * compared. A cluster has a CA for etcd only since its first managed datastore, which may be after the snapshot.
  */
 export function sameCluster(
@@ -215,7 +222,9 @@ export function sameCluster(
           .sort(),
       ),
   );
-  return saved.cluster.id === own.clusterId && theirs === ours;
+  const had = apiPairsOf(own.pki).map(({ certificate }) => certificate);
+  const isRelated = apiPairsOf(saved.secrets.pki).some(({ certificate }) => had.includes(certificate));
+  return saved.cluster.id === own.clusterId && (theirs === ours || isRelated);
 }
 
 /**

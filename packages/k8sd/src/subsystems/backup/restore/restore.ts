@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { isAbsolute } from "node:path";
 import type { RestorePlan, RestoreResponse } from "@k8sd/api-types";
-import { readRevision } from "@k8sd/datastore/client/calls.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { sizeIfThere } from "@k8sd/lib/read-file.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
@@ -21,6 +20,7 @@ import type { ManagedEngine } from "../../datastore/migrate/plan.ts";
 import { inspectSnapshot } from "../format/inspect.ts";
 import { keysFor } from "../format/key.ts";
 import { secretsToSave } from "../secrets.ts";
+import { type RevocationsCopy, readRevoked } from "./copy-revocations.ts";
 import {
   describeRestore,
   podSubnetIndexOf,
@@ -75,7 +75,7 @@ const growth = 12;
 const spareBytes = 512 * 1024 * 1024;
 
 /** Restores a cluster from a snapshot, on one of its control planes or on a new machine. */
-export function createRestore(deps: RestoreDeps) {
+export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCopy, "update">) {
   const { host, runner } = deps;
 
   async function read({ path, key }: RestoreOrder, signal: AbortSignal): Promise<SavedCluster> {
@@ -134,8 +134,9 @@ export function createRestore(deps: RestoreDeps) {
     const node = { id, name: spec.name };
     const refusal = refusalOf(others);
     const mode = "in-place";
-    const plan = describeRestore(saved, { mode, node, engine, epoch, backup, ...(refusal && { refusal }) });
-    const revision = revisionOf(saved, await currentRevision(signal));
+    const revision = revisionOf(saved, await readReplaced(signal));
+    const { nodes: removed } = await readRevoked(host.paths);
+    const plan = describeRestore(saved, { mode, node, engine, epoch, removed, backup, ...(refusal && { refusal }) });
     const member: StoredMember = known;
     return {
       saved,
@@ -154,11 +155,11 @@ export function createRestore(deps: RestoreDeps) {
     };
   }
 
-  /** Returns 0 when the datastore does not answer. */
-  async function currentRevision(signal: AbortSignal): Promise<number> {
+  /** Copies the latest revocations from the datastore. @returns its revision; 0 when it does not answer */
+  async function readReplaced(signal: AbortSignal): Promise<number> {
     try {
       const datastore = await deps.connections().datastore();
-      return await readRevision(datastore, withDeadline(signal, revisionMs));
+      return await revocations.update(datastore, withDeadline(signal, revisionMs));
     } catch {
       signal.throwIfAborted();
       return 0;

@@ -1,7 +1,10 @@
 import type { AuthorityRotation, RotateAuthoritiesRequest } from "@k8sd/api-types";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import { revokeJoinTokens } from "../../../core/ledger/revoke-join-tokens.ts";
+import { createLedgerStore } from "../../../core/ledger/store.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
-import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
+import { type Actor, recordAudit, systemActor } from "../../../core/node-db/record-audit.ts";
+import type { AuthApi } from "../../auth/api.ts";
 import { createRotationFollower, type FollowDeps } from "./follow.ts";
 import { publishAuthorities, renewStoredTokens } from "./in-kubernetes.ts";
 import { createAuthorityRotation, type RotationDeps } from "./rotation.ts";
@@ -10,6 +13,7 @@ export interface AuthoritiesDeps
   extends Omit<FollowDeps, "rotation">,
     Pick<RotationDeps, "sealKey">,
     Pick<NodeContext, "audit" | "connections"> {
+  readonly auth: Pick<AuthApi, "revokeAllTokens">;
   /** Undefined on a node without Kubernetes. */
   readonly kube: () => Promise<KubeClient> | undefined;
 }
@@ -18,6 +22,14 @@ export interface AuthoritiesDeps
 export function createAuthorities(deps: AuthoritiesDeps) {
   const rotation = createAuthorityRotation({
     ...deps,
+    revokeTokens: async (signal) => {
+      const store = createLedgerStore(await deps.connections().datastore());
+      const details = {
+        "join-tokens": (await revokeJoinTokens(store, deps.now(), signal)).length,
+        "auth-tokens": await deps.auth.revokeAllTokens(signal),
+      };
+      deps.audit.record({ actor: systemActor.actor, action: "certificates.revoke-tokens", outcome: "ok", details });
+    },
     inKubernetes: {
       renewTokens: async (key, signal) => {
         const kube = await deps.kube();

@@ -1,9 +1,11 @@
+import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { MemberAuthorities } from "@k8sd/api-types";
 import { AppError, isKind } from "@k8sd/lib/app-error.ts";
 import type { Exclusive } from "@k8sd/lib/exclusive.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
-import type { NodeContext } from "../../../core/node/context.ts";
+import type { Caller } from "../../../core/http/endpoint.ts";
+import type { MemberRuntime, NodeContext } from "../../../core/node/context.ts";
 import { nodeIdOf } from "../../../core/node/key.ts";
 import type { Notice } from "../../../core/node/notices.ts";
 import { filesOfPair, type IssuedRow, renewOwn, writingCertificates } from "../../../core/node/own-certificates.ts";
@@ -14,7 +16,9 @@ import { findServiceChanges } from "../../../core/node/service-changes.ts";
 import { changeNode } from "../../../core/node/spec.ts";
 import type { PeerClient } from "../../../core/peers/client.ts";
 import type { Roster } from "../../../core/peers/roster.ts";
+import { serverNameFor, withApiPair } from "../../../core/pki/api-certificate.ts";
 import { createCsr } from "../../../core/pki/csr.ts";
+import { fingerprint } from "../../../core/pki/fingerprint.ts";
 import { generateKey, privateKeyPem } from "../../../core/pki/keys.ts";
 import { noNames } from "../../../core/pki/name-encoding.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
@@ -40,6 +44,7 @@ export interface FollowDeps
   readonly link: () => Promise<PeerClient | undefined>;
   /** Called when k8sd's own connections have to use new certificates. */
   readonly renewed: () => void;
+  readonly runtime: Pick<MemberRuntime, "reload">;
 }
 
 const oldAreValid: Notice = {
@@ -58,6 +63,22 @@ export function createRotationFollower(deps: FollowDeps) {
     return `${node.clusterId}/${node.nodeId}/${node.incarnation ?? 1}`;
   };
   const lastCompleted = (): string => (last?.membership === membership() ? last.phase : "");
+
+  /**
+   * Makes this node accept only this certificate of k8sd's API. A control plane shows a certificate only when it is its present or an
+   * earlier one, so its response never leads back to an earlier one.
+   * @returns true when this node had pinned another one
+   */
+  function pin(pinned: string | undefined): boolean {
+    const self = deps.member();
+    const { via } = self.node;
+    if (pinned === undefined || via === undefined || via.fingerprint === pinned) return false;
+    // An operation would write the record that it began with.
+    if (deps.isBusy()) return true;
+    identity.commit({ ...self, node: changeNode(self.node, { via: { ...via, fingerprint: pinned } }) }, deps.now());
+    log.info({ fingerprint: pinned }, "Pinned another API certificate");
+    return true;
+  }
 
   /** @returns true when the node's programs use these secrets alone. Can be repeated after a crash at any point. */
   async function apply(
@@ -99,14 +120,15 @@ export function createRotationFollower(deps: FollowDeps) {
   }
 
   async function applyOnControlPlane({ record, secrets: all }: CurrentRotation, signal: AbortSignal): Promise<boolean> {
-    const secrets = secretsOf(record.value.phase, all);
-    if (deps.isBusy() || !(await signsAlone(secrets))) return false;
+    const ofPhase = secretsOf(record.value.phase, all);
+    if (deps.isBusy() || !(await signsAlone(ofPhase))) return false;
     const seal = await deps.seal();
     // Before the files: certificates that are issued from now on have to be of the present CAs.
     const known = await readClusterSecrets(host.paths, seal);
+    const secrets = { ...ofPhase, ...(all.api && withApiPair(known, all.api)) };
     if (!isDeepStrictEqual({ ...known, ...secrets }, known))
       await changeClusterSecrets(host.paths, seal, (latest) => ({ ...latest, ...secrets }));
-    return apply(
+    const isApplied = await apply(
       secrets,
       async (node, rows) => {
         const { files, pki } = await renewOwn(node, { ...known, ...secrets }, new Date(deps.now()), {
@@ -121,6 +143,9 @@ export function createRotationFollower(deps: FollowDeps) {
       },
       signal,
     );
+    if (all.api === undefined) return isApplied;
+    await deps.runtime.reload();
+    return !pin(fingerprint(all.api.certificate)) && isApplied;
   }
 
   async function issueOnWorker(
@@ -162,7 +187,7 @@ export function createRotationFollower(deps: FollowDeps) {
       deps.notices.set("OldCasEnded", phase === "issue" && completedAt !== undefined ? oldAreValid : undefined);
       const { nodeId } = deps.member().node;
       if (lastCompleted() !== id && (await applyOnControlPlane(current, signal))) {
-        await deps.rotation.complete(nodeId, id, signal);
+        await deps.rotation.complete({ nodeId, phase: id, followsApiKey: true }, signal);
         last = { phase: id, membership: membership() };
       }
       await deps.rotation.advance(current, signal);
@@ -179,6 +204,7 @@ export function createRotationFollower(deps: FollowDeps) {
         if (isKind(error, "not-found")) return undefined;
         throw error;
       });
+      if (pin(answer?.["api-fingerprint"])) return true;
       if (answer?.phase === undefined) return false;
       if (lastCompleted() === answer.phase) return answer.changing;
       if (!(await apply(answer.pki, (node, rows) => issueOnWorker(link, node, rows, answer.pki, signal), signal)))
@@ -187,10 +213,10 @@ export function createRotationFollower(deps: FollowDeps) {
       return (await ask()).changing;
     },
 
-    /** Tells a worker, which proved its key, the present CAs. */
+    /** Tells a worker, which proved its key, the present CAs and the certificate to pin. */
     async forWorker(
       { completed: phase }: { readonly completed: string },
-      { key }: { readonly key?: string },
+      { key, serverName }: Pick<Caller, "key" | "serverName">,
       signal: AbortSignal,
     ): Promise<MemberAuthorities> {
       const id = key === undefined ? undefined : nodeIdOf(key);
@@ -199,14 +225,22 @@ export function createRotationFollower(deps: FollowDeps) {
         throw new AppError("forbidden", "cannot tell the CAs: the caller is not a worker of this cluster");
       }
       const current = await deps.rotation.current(signal);
-      if (current === undefined) return { changing: false, pki: {} };
+      const present = fingerprint(await readFile(host.paths.clusterCert, "utf8"));
+      if (current === undefined) return { changing: false, pki: {}, "api-fingerprint": present };
       const { record, secrets } = current;
-      if (phase === record.value.id) await deps.rotation.complete(worker.id, phase, signal);
+      // Workers change to a new certificate when all control planes have it.
+      const isEarly = secrets.api !== undefined && !record.value.isPublished;
+      // Earlier releases send no server name, and get the present certificate.
+      const hasPinned = !isEarly && (serverName ?? serverNameFor(present)) === serverNameFor(present);
+      if (phase === record.value.id && hasPinned) {
+        await deps.rotation.complete({ nodeId: worker.id, phase, followsApiKey: serverName !== undefined }, signal);
+      }
       const { "ca-crt": ca, "client-ca-crt": clientCa, "ca-cross-crt": cross } = secretsOf(record.value.phase, secrets);
       return {
         phase: record.value.id,
         changing: record.value.phase !== "done" || record.value.completedAt === undefined,
         pki: presentOf({ "ca-crt": ca, "client-ca-crt": clientCa, "ca-cross-crt": cross }),
+        ...(isEarly ? {} : { "api-fingerprint": present }),
       };
     },
   };

@@ -1,12 +1,13 @@
 import { randomUUID } from "node:crypto";
+import { readFile } from "node:fs/promises";
 import type { AuthorityRotation, RotateAuthoritiesRequest, SealKeyState } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
-import type { MemberRecord } from "../../../core/ledger/records.ts";
 import { createRefusedConfig } from "../../../core/ledger/refused-config.ts";
 import { createLedgerStore, type LedgerStore, type Stored, type Write } from "../../../core/ledger/store.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import { type Actor, systemActor } from "../../../core/node-db/record-audit.ts";
+import { createApiPair } from "../../../core/pki/api-certificate.ts";
 import { createSuccessors, replaceableAuthorities, replaceableSecrets } from "../../../core/pki/create-successors.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
 import { readClusterSecrets } from "../../../core/secrets/cluster-secrets.ts";
@@ -17,17 +18,19 @@ import {
   type RotationRecord,
   rotatedSecretsKey,
   rotationKey,
-  rotationPrefix,
   sealRotated,
   secretsOf,
 } from "../../../core/secrets/rotated-secrets.ts";
 import { isMoving } from "../rotate-seal-key/rotation.ts";
+import { createProgress, progressPrefix } from "./progress.ts";
 
 export interface RotationDeps extends Pick<NodeContext, "connections" | "host" | "now" | "seal"> {
   readonly sealKey: {
     readonly state: (signal: AbortSignal) => Promise<SealKeyState | undefined>;
     readonly rotate: (caller: Actor, signal: AbortSignal) => Promise<SealKeyState>;
   };
+  /** Revokes the tokens that a copy of the old seal key reveals. */
+  readonly revokeTokens: (signal: AbortSignal) => Promise<void>;
   /** Replaces credentials in the cluster that no node has in its files. */
   readonly inKubernetes: {
     /** Has tokens signed anew that are stored in Secrets. */
@@ -37,20 +40,12 @@ export interface RotationDeps extends Pick<NodeContext, "connections" | "host" |
   };
 }
 
-/** The last phase that a node has completed. */
-interface Progress {
-  readonly nodeId: string;
-  readonly phase: string;
-  readonly incarnation: number;
-}
-
 /** What the cluster is at. */
 export interface CurrentRotation {
   readonly record: Stored<RotationRecord>;
   readonly secrets: RotatedSecrets;
 }
 
-const progressPrefix = `${rotationPrefix}nodes/`;
 /** kubelet gives Pods new tokens after its restart with a new certificate, and at the latest before the usual lifetime of an hour. */
 const tokensMs = 60 * 60_000;
 /** Without a restart, kubelet replaces tokens within a day. */
@@ -63,6 +58,9 @@ const tokensAtLatestMs = 25 * 3_600_000;
 export function createAuthorityRotation(deps: RotationDeps) {
   const { now } = deps;
   const open = async () => createLedgerStore(await deps.connections().datastore());
+
+  const progress = createProgress(() => deps.connections().datastore());
+  const { unready } = progress;
 
   async function read(store: LedgerStore, signal: AbortSignal): Promise<CurrentRotation | undefined> {
     const [record, sealed] = await store.readAll([rotationKey, rotatedSecretsKey], signal);
@@ -77,7 +75,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
     seen: Stored<RotationRecord> | undefined,
     phase: RotationPhase,
     signal: AbortSignal,
-    { secrets, ...more }: { readonly secrets?: RotatedSecrets; readonly sealKey?: string } = {},
+    { secrets, ...more }: Partial<RotationRecord> & { readonly secrets?: RotatedSecrets } = {},
   ): Promise<void> {
     const value: RotationRecord = { id: randomUUID(), phase, ...more };
     const writes: Write[] = [{ key: rotationKey, value }];
@@ -96,37 +94,27 @@ export function createAuthorityRotation(deps: RotationDeps) {
     signal: AbortSignal,
   ) => store.swap([{ key: rotationKey, seen }], [{ key: rotationKey, value: { ...seen.value, ...more } }], signal);
 
-  /** What a node has reported in its present membership. */
-  async function progressOf(store: LedgerStore, nodeId: string, signal: AbortSignal) {
-    const key = `${progressPrefix}${nodeId}`;
-    const member = await createLedger(await deps.connections().datastore()).member(nodeId, signal);
-    const seen = await store.read<Progress>(key, signal);
-    const incarnation = member?.incarnation ?? 1;
-    return { key, seen, incarnation, phase: seen?.value.incarnation === incarnation ? seen.value.phase : undefined };
-  }
-
-  async function unready(store: LedgerStore, id: string, signal: AbortSignal): Promise<readonly MemberRecord[]> {
-    const [members, all] = await Promise.all([
-      createLedger(await deps.connections().datastore()).members(signal),
-      store.list<Progress>(progressPrefix, signal),
-    ]);
-    const done = new Map(all.map(({ value }) => [value.nodeId, value]));
-    return members.filter((member) => {
-      if (member.state !== "active") return false;
-      const progress = done.get(member.id);
-      return progress?.phase !== id || progress.incarnation !== member.incarnation;
-    });
-  }
-
   /** Tokens in Secrets are renewed only now, because kube-apiserver refuses earlier copies of them from then on. */
   async function keepOnly(
     store: LedgerStore,
     seen: Stored<RotationRecord>,
-    secrets: SuppliedPki,
+    secrets: RotatedSecrets,
     signal: AbortSignal,
+    more: Partial<RotationRecord> = {},
   ): Promise<void> {
-    await deps.inKubernetes.renewTokens(secrets["service-account-key"] ?? "", signal);
-    await enter(store, seen, "done", signal, { secrets: { old: secrets } });
+    await deps.inKubernetes.renewTokens(secrets.old["service-account-key"] ?? "", signal);
+    await enter(store, seen, "done", signal, { ...more, secrets });
+  }
+
+  /** Ends the old keys and CAs, all tokens, and the key of k8sd's API unless a node could not follow that. */
+  async function endOld(store: LedgerStore, seen: Stored<RotationRecord>, next: SuppliedPki, signal: AbortSignal) {
+    await deps.revokeTokens(signal);
+    const outdated = (await progress.outdated(signal)).map(({ name }) => name);
+    if (outdated.length > 0) {
+      return keepOnly(store, seen, { old: next }, signal, { endsTokens: true, apiKeyKeptFor: outdated });
+    }
+    const api = createApiPair(await readFile(deps.host.paths.clusterCert, "utf8"));
+    return keepOnly(store, seen, { old: next, api }, signal, { endsTokens: true });
   }
 
   /** Creates the new keys and CAs when a new seal key is in use. */
@@ -152,11 +140,11 @@ export function createAuthorityRotation(deps: RotationDeps) {
     const change = (more: Partial<RotationRecord>) => amend(store, record, more, signal);
     if (completedAt !== undefined) {
       if (phase === "revert" && now() - completedAt > tokensAtLatestMs)
-        await keepOnly(store, record, secrets.old, signal);
+        await keepOnly(store, record, { old: secrets.old }, signal);
       return;
     }
     if (phase === "seal") return create(store, { record, secrets }, signal);
-    const missing = await unready(store, id, signal);
+    const missing = await unready(id, signal);
     if (phase === "done") {
       // Not before, because API servers publish the CAs that they still accept. Workers have no part in this.
       if (missing.some(({ role }) => role === "control-plane")) return;
@@ -164,6 +152,8 @@ export function createAuthorityRotation(deps: RotationDeps) {
       if (!record.value.isPublished) {
         await deps.inKubernetes.renewTokens(secretsNow["service-account-key"] ?? "", signal);
         await deps.inKubernetes.publishAuthorities(secretsNow, signal);
+        // Again, because the datastore has accepted the old CA until now.
+        if (record.value.endsTokens) await deps.revokeTokens(signal);
         await change({ isPublished: true });
         return;
       }
@@ -198,7 +188,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
     if (phase === "revert") return enter(store, current?.record, "trust", signal);
     if (phase !== "done") return;
     if (completedAt === undefined) {
-      const names = (await unready(store, current?.record.value.id ?? "", signal)).map(({ name }) => name);
+      const names = (await unready(current?.record.value.id ?? "", signal)).map(({ name }) => name);
       throw new AppError(
         "conflict",
         `cannot replace the CAs again: ${names.join(", ")} still has to take part in the last replacement`,
@@ -230,7 +220,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
     const { record, secrets } = current;
     const refuse = (reason: string, remedy: string) =>
       new AppError("conflict", `cannot end the old keys and CAs: ${reason}`, { remedy });
-    const missing = await unready(store, record.value.id, signal);
+    const missing = await unready(record.value.id, signal);
     const names = missing.map(({ name }) => name).join(", ");
     if (record.value.phase !== "issue") {
       throw refuse("not all nodes use the new ones", "Wait for 'k8s certs rotate'.");
@@ -246,7 +236,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
         "Try again then. With --force, restart the Pods that are refused.",
       );
     }
-    if (secrets.next !== undefined) await keepOnly(store, record, secrets.next, signal);
+    if (secrets.next !== undefined) await endOld(store, record, secrets.next, signal);
   }
 
   async function revert(store: LedgerStore, signal: AbortSignal): Promise<void> {
@@ -278,7 +268,12 @@ export function createAuthorityRotation(deps: RotationDeps) {
     const external = (["ca", "client-ca", "front-proxy-ca", "etcd-ca"] as const).filter(
       (name) => own[`${name}-crt`] && !replaceable.includes(name),
     );
-    const base = { external: [...external], ...(current?.record.value.isPaused ? { paused: true as const } : {}) };
+    const { isPaused, apiKeyKeptFor } = current?.record.value ?? {};
+    const base = {
+      external: [...external],
+      ...(isPaused ? { paused: true as const } : {}),
+      ...(apiKeyKeptFor === undefined ? {} : { "api-key-kept-for": [...apiKeyKeptFor] }),
+    };
     if (current === undefined) return { ...base, phase: "none", "waiting-for": [] };
     const { phase, id, completedAt } = current.record.value;
     if (phase === "done" && completedAt !== undefined) return { ...base, phase: "none", "waiting-for": [] };
@@ -287,10 +282,14 @@ export function createAuthorityRotation(deps: RotationDeps) {
       return { ...base, phase, "waiting-for": sealKey?.["waiting-for"] ?? [] };
     }
     const from = finishFrom(current);
+    const missing = completedAt === undefined ? await unready(id, signal) : [];
+    const planes = missing.filter(({ role }) => role === "control-plane");
+    // Workers change to the new key of k8sd's API after the control planes.
+    const waiting = current.secrets.api !== undefined && planes.length > 0 ? planes : missing;
     return {
       ...base,
       phase,
-      "waiting-for": completedAt === undefined ? (await unready(store, id, signal)).map(({ name }) => name) : [],
+      "waiting-for": waiting.map(({ name }) => name),
       ...(from === undefined ? {} : { "finish-from": new Date(from).toISOString() }),
     };
   }
@@ -300,13 +299,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
     advance,
     current: async (signal: AbortSignal) => read(await open(), signal),
 
-    /** Records that a node has completed a phase. */
-    async complete(nodeId: string, phase: string, signal: AbortSignal): Promise<void> {
-      const store = await open();
-      const { key, seen, incarnation, phase: known } = await progressOf(store, nodeId, signal);
-      const value: Progress = { nodeId, phase, incarnation };
-      if (known !== phase) await store.swap([{ key, seen }], [{ key, value }], signal);
-    },
+    complete: progress.complete,
 
     async change(
       action: RotateAuthoritiesRequest["action"],

@@ -22,13 +22,13 @@ import type { Invitation, InvitationStore } from "./store.ts";
 
 export interface InvitationsDeps extends Pick<NodeContext, "host" | "identity" | "member" | "audit" | "log" | "now"> {
   readonly store: InvitationStore;
-  readonly joinTokens: Pick<TokenService, "create" | "list">;
+  readonly joinTokens: Pick<TokenService, "create" | "list" | "revokeInvited">;
 }
 
 export interface Invitations {
   /** Creates a token of `k8s add-node`, and opens the port that accepts it. */
   create(request: InvitationRequest, caller: Actor, signal: AbortSignal): Promise<InvitationResponse>;
-  /** Makes all of these tokens invalid and closes their port. */
+  /** Makes all of these tokens invalid, with the join tokens that machines got for them, and closes their port. */
   revoke(caller: Actor, signal: AbortSignal): Promise<void>;
   /** Keeps the port open only as long as a token is valid, also after a restart. */
   readonly controller: Controller;
@@ -92,6 +92,20 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
   const isCurrent = ({ clusterId, expiresAt }: Invitation): boolean =>
     clusterId === identity.read()?.clusterId && expiresAt > now();
 
+  const presentCertificate = async (): Promise<string> => fingerprint(await readFile(host.paths.clusterCert, "utf8"));
+
+  /** Ends the tokens from before a replacement of the CAs, because a stolen control plane may have the same ones. */
+  async function endOutdated(): Promise<void> {
+    for (const invitation of store.list().filter(isCurrent)) {
+      const certificate = await presentCertificate();
+      if (invitation.certificate === undefined) store.write({ ...invitation, certificate });
+      else if (invitation.certificate !== certificate) {
+        store.remove(invitation.hash);
+        closeExcept(new Set());
+      }
+    }
+  }
+
   function isKnownTo({ name, role, token, proof }: Guest, { hash }: Invitation, certificate: string): boolean {
     if (token !== "") return constantTimeEqual(tokenHash(token), hash);
     return constantTimeEqual(proof, proveToken(hash, certificate, ["join", name, role]));
@@ -105,6 +119,7 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
         remedy: `Try again in ${Math.ceil(waitMs / 1_000)} s.`,
       });
     }
+    await endOutdated();
     const found = store.list().find((each) => isCurrent(each) && isKnownTo(guest, each, certificate));
     if (found === undefined) {
       throttle.failed(source);
@@ -121,7 +136,7 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
     // A node whose join has failed may try again.
     const isOther = found.guest !== undefined && (found.guest.name !== name || found.guest.role !== role);
     if (isOther || (await isSpent(found, signal))) throw invalidToken();
-    const order = { role, name, ttlMs: joinTokenMs, uses: 1, cidrs: [] };
+    const order = { role, name, ttlMs: joinTokenMs, uses: 1, cidrs: [], invitedBy: member().id };
     const joinToken = await joinTokens.create(order, { actor: "add-node", source }, signal);
     if (!found.reusable) {
       const id = idOfHash(hashOfSecret(decodeJoinToken(joinToken).secret));
@@ -140,20 +155,23 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
       });
     }
     const { clusterId, node } = member();
+    await endOutdated();
     await open(port);
+    const certificate = await presentCertificate();
     const expiresAt = now() + (ttl === 0 ? singleUseMs : toMs(ttl));
-    const invitation = { hash: tokenHash(token), clusterId, port, reusable: ttl > 0, expiresAt };
+    const invitation = { hash: tokenHash(token), clusterId, certificate, port, reusable: ttl > 0, expiresAt };
     store.write(request["workers-only"] ? { ...invitation, workersOnly: true } : invitation);
     const own = splitHostPort(node.k8sdAddress)?.host ?? "";
     const addresses = new Set([own, ...usableAddresses(host.interfaces()).map(({ address }) => address)]);
     return {
       token,
-      check: fingerprint(await readFile(host.paths.clusterCert, "utf8")).slice(0, checkLength),
+      check: certificate.slice(0, checkLength),
       addresses: [...addresses].map((address) => hostPort(address, port)),
     };
   }
 
   async function reconcile(signal: AbortSignal): Promise<number> {
+    await endOutdated();
     const valid: Invitation[] = [];
     for (const invitation of store.list()) {
       // The port stays open while the datastore does not answer, until the token expires.
@@ -182,6 +200,7 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
       const revoked = exclusive.run(work, signal, async () => {
         for (const { hash } of store.list()) store.remove(hash);
         closeExcept(new Set());
+        await joinTokens.revokeInvited(member().id, caller, signal);
       });
       recordAudit(audit, caller, { action: "invitation.revoke", details: {} }, revoked);
       await revoked;

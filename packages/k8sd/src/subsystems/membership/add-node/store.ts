@@ -4,6 +4,8 @@ import type { NodeDb } from "../../../core/node-db/node-db.ts";
 export interface Invitation {
   readonly hash: string;
   readonly clusterId: string;
+  /** Fingerprint of the certificate of k8sd's API, with which the token ends. Absent in records of earlier releases. */
+  readonly certificate?: string;
   /** Where this node accepts the token. */
   readonly port: number;
   /** False for a token that only one node can use. */

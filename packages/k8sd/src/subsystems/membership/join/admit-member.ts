@@ -13,7 +13,7 @@ import type {
 } from "@k8sd/api-types";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
-import { isIp } from "@k8sd/lib/ip.ts";
+import { isIp, normalizeIp } from "@k8sd/lib/ip.ts";
 import { defined } from "../../../core/config/defaults.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import type { Host } from "../../../core/host/host.ts";
@@ -33,16 +33,12 @@ import { findClosedPorts, neededPorts, type PortTarget, withOpenPorts } from "..
 import { withoutOutdated } from "../../../core/pki/without-outdated.ts";
 import { presentOf, readClusterSecrets } from "../../../core/secrets/cluster-secrets.ts";
 import { openAccess } from "../../../core/secrets/datastore-access.ts";
+import { refuseForeignNames } from "../../certificates/claimed-names.ts";
+import { readServedNames } from "../../certificates/publish-served-names.ts";
 import { workerPki } from "../../certificates/worker-pki.ts";
 import type { Migration } from "../../datastore/migrate/migrate.ts";
 import type { TokenService } from "../tokens/token-service.ts";
-import {
-  refuseOddName,
-  refuseServed,
-  refuseSharedAddress,
-  refuseTakenAddress,
-  servedNames,
-} from "./refuse-taken-addresses.ts";
+import { refuseOddName, refuseSharedAddress, refuseTakenAddress } from "./refuse-taken-addresses.ts";
 import { refuseVersions } from "./version-check.ts";
 
 export interface MembersDeps extends Pick<NodeContext, "now" | "seal" | "connections"> {
@@ -97,11 +93,14 @@ export function createMembers(deps: MembersDeps) {
   }
 
   /** Checks the claims that every request has to fulfil, also a repeated one. */
-  async function refuseClaim(claim: Claim, members: readonly MemberRecord[]): Promise<void> {
+  async function refuseClaim(claim: Claim, config: ClusterConfig, signal: AbortSignal): Promise<void> {
+    const datastore = await deps.connections().datastore();
+    const members = await createLedger(datastore).members(signal);
     refuseTakenPeer({ id: claim.nodeId, meshPeer: claim.meshPeer }, members);
     refuseSharedAddress(claim, deps.interfaces());
     refuseTakenAddress(claim, members, deps.contact);
-    refuseServed(claim, await servedNames(deps.paths), members);
+    const served = await readServedNames(deps.paths, datastore, members, signal);
+    refuseForeignNames({ ...claim, id: claim.nodeId }, { config, members, served, contact: deps.contact });
   }
 
   /** Moves the cluster to etcd for its second control plane. */
@@ -172,7 +171,7 @@ export function createMembers(deps: MembersDeps) {
     // Checks the secret first, so that a caller without a token learns nothing about the cluster.
     const known = await tokens.check(claim.secret, claim, signal);
     try {
-      await refuseClaim(claim, await ledger.members(signal));
+      await refuseClaim(claim, config, signal);
       // A node that has already reserved asks with a used or expired token.
       if (known !== undefined) {
         refuseEngine(claim, config);
@@ -250,6 +249,11 @@ export function createMembers(deps: MembersDeps) {
         remedy: "Start again with 'k8s join-cluster'.",
       });
     }
+    const auditLeave = (): void => {
+      const details = { name: member.name, source: caller.source };
+      if (member.state === "active")
+        deps.audit.record({ actor: `node ${id}`, action: "member.leave", outcome: "ok", details });
+    };
     switch (action) {
       case "begin":
       case "renew":
@@ -259,9 +263,10 @@ export function createMembers(deps: MembersDeps) {
       case "leave":
         // Any control plane may finish the removal at once.
         await ledger.leave(id, now(), signal, { force: force && member.role === "worker", until: now() });
-        return;
+        return auditLeave();
       case "release":
-        if (member.state === "active" || member.state === "leaving") return removeUndone(ledger, member, signal);
+        if (member.state === "active" || member.state === "leaving")
+          return removeUndone(ledger, member, signal).then(auditLeave);
         // kubelet may have registered the Node already.
         if (member.state === "joining") await (await deps.kube())?.delete(nodes, { name: member.name }, { signal });
         return tokens.admission.release(id, signal);
@@ -311,7 +316,7 @@ function claimOf(request: ReserveRequest, caller: Caller): Claim {
     name,
     role,
     publicKeyFingerprint,
-    addresses,
+    addresses: addresses.map(normalizeIp),
     k8sdAddress,
     versions,
     source: caller.source,

@@ -1,23 +1,10 @@
-import { readFile } from "node:fs/promises";
 import { normalizeAddress } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { isLoopback, normalizeIp } from "@k8sd/lib/ip.ts";
-import { pkiFiles } from "../../../core/components/certificates.ts";
 import { cleanHostname } from "../../../core/config/hostname.ts";
 import type { NetworkInterface } from "../../../core/host/host.ts";
-import type { Paths } from "../../../core/host/paths.ts";
 import type { Claim, MemberRecord } from "../../../core/ledger/records.ts";
 import { type ContactOf, replaceRemedy } from "../../../core/mesh/contact.ts";
-import type { SubjectAltNames } from "../../../core/pki/name-encoding.ts";
-import { namesOf, readCertificates } from "../../../core/pki/x509.ts";
-
-type Claimed = Pick<Claim, "name" | "role" | "addresses" | "k8sdAddress">;
-
-/** The names and addresses in the certificate of this control plane's API server. */
-export async function servedNames(paths: Paths): Promise<SubjectAltNames> {
-  const file = pkiFiles(paths).apiserver.crt;
-  return namesOf(readCertificates(await readFile(file, "utf8"), file)[0]);
-}
 
 /**
  * Nodes normalize their name before they ask. Another spelling would be a second node with the same name to other
@@ -31,31 +18,8 @@ export function refuseOddName({ name }: Pick<Claim, "name">): void {
 }
 
 /**
- * A worker's certificates are signed by the CA that clients of the API server trust, with the name and addresses that
- * the worker claims. They must not allow the worker to impersonate the API server.
- */
-export function refuseServed(
-  { name, role, addresses }: Claimed,
-  served: SubjectAltNames,
-  members: readonly Pick<MemberRecord, "name" | "state">[],
-): void {
-  if (role !== "worker") return;
-  // A member's name is rejected elsewhere, with a better message.
-  const isMember = members.some((member) => member.name === name && member.state !== "removed");
-  const taken = [
-    ...(served.dns.includes(name) && !isMember ? [name] : []),
-    ...addresses.filter((address) => !isLoopback(address) && served.ip.includes(normalizeIp(address))),
-  ];
-  if (taken.length === 0) return;
-  throw new AppError("conflict", `cannot accept ${name}: the API server uses ${taken.join(", ")}`, {
-    field: served.dns.includes(name) ? "name" : "address",
-    remedy: "Use another name or address for this node, with --name and --address.",
-  });
-}
-
-/**
  * etcd identifies members by their address, so removing a dead control plane would remove a living one with the same
- * address. A worker may reuse the address of a machine that is gone.
+ * address.
  */
 export function refuseTakenAddress(
   { nodeId, name, role, k8sdAddress }: Pick<Claim, "nodeId" | "name" | "role" | "k8sdAddress">,

@@ -4,9 +4,11 @@ import { toMs } from "@k8sd/lib/duration.ts";
 import { z } from "zod";
 import { cleanHostname } from "../../../core/config/hostname.ts";
 import { parseText } from "../../../core/config/read-document.ts";
-import { answers, type Endpoint, starts } from "../../../core/http/endpoint.ts";
+import { answers, type Endpoint, type RequestContext, starts } from "../../../core/http/endpoint.ts";
 import { type FailureRule, HttpError, orBadRequest } from "../../../core/http/errors.ts";
 import { isWorkerToken } from "../../../core/ledger/join-token.ts";
+import type { Audit } from "../../../core/node-db/audit.ts";
+import { recordAudit } from "../../../core/node-db/record-audit.ts";
 import type { MembershipApi } from "../api.ts";
 import type { JoinOrder } from "../join/prepare.ts";
 import type { RemoveOrder } from "../remove/remove.ts";
@@ -34,15 +36,18 @@ const toRemoveOrder = ({ name, force, timeout }: RemoveNodeRequest): RemoveOrder
   return { name, force, timeoutMs: toMs(timeout) };
 };
 
-export function memberRoutes(api: MembershipApi): readonly Endpoint[] {
-  return [
-    starts("removeNode", ({ requestId }, request) => api.removal.remove(toRemoveOrder(request), { requestId }), {
-      failure: removeFailure,
-    }),
+export function memberRoutes(api: MembershipApi, audit: Pick<Audit, "record">): readonly Endpoint[] {
+  function remove({ requestId, caller }: RequestContext, request: RemoveNodeRequest) {
+    const run = api.removal.remove(toRemoveOrder(request), { requestId });
+    const details = { name: request.name, force: String(request.force) };
+    recordAudit(audit, caller, { action: "member.remove", details }, run.result);
+    return run;
+  }
 
-    starts("capiRemoveNode", ({ requestId }, request) => api.removal.remove(toRemoveOrder(request), { requestId }), {
-      failure: removeFailure,
-    }),
+  return [
+    starts("removeNode", remove, { failure: removeFailure }),
+
+    starts("capiRemoveNode", remove, { failure: removeFailure }),
 
     starts(
       "leave",

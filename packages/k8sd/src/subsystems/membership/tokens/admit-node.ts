@@ -176,13 +176,20 @@ export function createAdmission({ holdMs }: AdmissionOptions, deps: AdmissionDep
       await releaseReservation(store, { nodeId: claim.nodeId, why: "released", at: now() }, signal);
       return undefined;
     }
-    if (member.state !== "active" && token.value.revokedAt !== undefined) return refuse(claim, "the token was revoked");
+    if (token.value.revokedAt !== undefined) return refuse(claim, "the token was revoked");
     const next = asClaimed(member, claim);
     if (member.state !== "active") return hold(seen, token, next, signal);
     if (next === member) return { member: { ...member, revision: seen.revision }, heldUntil: undefined };
     const key = memberKey(member.id);
-    const revision = await store.swap([{ key, seen }], [{ key, value: next }], signal);
-    return revision === undefined ? undefined : { member: { ...next, revision }, heldUntil: undefined };
+    const guards = [
+      { key, seen },
+      { key: tokenKey(token.value.id), seen: token },
+    ];
+    const revision = await store.swap(guards, [{ key, value: next }], signal);
+    if (revision === undefined) return undefined;
+    const details = { from: member.addresses.join(", "), to: next.addresses.join(", "), source: claim.source };
+    audit.record({ actor: `node ${member.id}`, action: "member.move", outcome: "ok", details });
+    return { member: { ...next, revision }, heldUntil: undefined };
   }
 
   /** True while a node that joins renews its reservation. */

@@ -3,6 +3,7 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { parseCidr } from "@k8sd/lib/ip.ts";
 import type { Role } from "../../../core/components/component.ts";
+import { revokeJoinToken, revokeJoinTokens } from "../../../core/ledger/revoke-join-tokens.ts";
 import { createLedgerStore, type Guard, untilSwapped, type Write } from "../../../core/ledger/store.ts";
 import {
   hashOfSecret,
@@ -32,6 +33,8 @@ export interface TokenOrder {
   readonly uses: number;
   /** Networks that the node may join from; none: any. */
   readonly cidrs: readonly string[];
+  /** See `JoinTokenRecord`. */
+  readonly invitedBy?: string;
 }
 
 export interface IssuedToken {
@@ -49,6 +52,8 @@ export interface JoinTokens {
   list(signal: AbortSignal): Promise<readonly JoinTokenRecord[]>;
   /** Takes effect immediately, also for nodes that are joining. Idempotent. */
   revoke(id: string, caller: Actor, signal: AbortSignal): Promise<void>;
+  /** Revokes the tokens that a control plane gave out for tokens of `k8s add-node`. */
+  revokeInvited(nodeId: string, caller: Actor, signal: AbortSignal): Promise<void>;
   /** Returns the token with this secret, in any state. A source that presents too many wrong secrets is throttled. */
   find(secret: string, source: string, signal: AbortSignal): Promise<StoredToken>;
   /** Returns the token if this node may join with it now. Changes nothing. */
@@ -108,7 +113,8 @@ export function createJoinTokens(deps: JoinTokensDeps): JoinTokens {
     const nameKey = tokenNameKey(order.name);
     const index = named ? await store.read<string>(nameKey, signal) : undefined;
     const known = index && (await renewed(index.value, order, signal));
-    const { secret, token } = known ?? issue(order);
+    const { secret, token: issued } = known ?? issue(order);
+    const token = order.invitedBy === undefined ? issued : { ...issued, invitedBy: order.invitedBy };
     const guards: Guard[] = [known?.guard ?? { key: tokenKey(token.id), seen: undefined }];
     const writes: Write[] = [{ key: tokenKey(token.id), value: token }];
     if (named) {
@@ -134,6 +140,10 @@ export function createJoinTokens(deps: JoinTokensDeps): JoinTokens {
     throw new AppError("unauthorized", "invalid token", {
       remedy: "Create a new one with 'k8s get-join-token' on a control plane.",
     });
+  }
+
+  function auditRevocation(id: string, { actor, source }: Actor): void {
+    audit.record({ actor, action: "join-token.revoke", outcome: "ok", details: { source, id } });
   }
 
   return {
@@ -162,21 +172,17 @@ export function createJoinTokens(deps: JoinTokensDeps): JoinTokens {
     },
 
     revoke: async (id, caller, signal) => {
-      const unknown = () =>
-        new AppError("not-found", `cannot revoke join token ${JSON.stringify(id)}: there is none with this ID`, {
+      if (!/^[\da-f]{12}$/.test(id) || !(await revokeJoinToken(store, id, now(), signal))) {
+        throw new AppError("not-found", `cannot revoke join token ${JSON.stringify(id)}: there is none with this ID`, {
           remedy: "'k8s tokens' lists all of them.",
         });
-      if (!/^[\da-f]{12}$/.test(id)) throw unknown();
-      await untilSwapped("revoke a join token", signal, async (abort) => {
-        const seen = await store.read<JoinTokenRecord>(tokenKey(id), abort);
-        if (seen === undefined) throw unknown();
-        if (seen.value.revokedAt !== undefined) return true;
-        const value: JoinTokenRecord = { ...seen.value, revokedAt: now() };
-        const swapped = await store.swap([{ key: tokenKey(id), seen }], [{ key: tokenKey(id), value }], abort);
-        return swapped === undefined ? undefined : true;
-      });
-      const details = { source: caller.source, id };
-      audit.record({ actor: caller.actor, action: "join-token.revoke", outcome: "ok", details });
+      }
+      auditRevocation(id, caller);
+    },
+
+    revokeInvited: async (nodeId, caller, signal) => {
+      const ids = await revokeJoinTokens(store, now(), signal, ({ invitedBy }) => invitedBy === nodeId);
+      for (const id of ids) auditRevocation(id, caller);
     },
 
     find,

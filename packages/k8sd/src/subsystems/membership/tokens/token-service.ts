@@ -34,6 +34,7 @@ export interface TokenService {
   create(order: TokenOrder, caller: Actor, signal: AbortSignal): Promise<string>;
   list(signal: AbortSignal): Promise<readonly JoinToken[]>;
   revoke(id: string, caller: Actor, signal: AbortSignal): Promise<void>;
+  revokeInvited: JoinTokens["revokeInvited"];
   check: JoinTokens["check"];
   readonly admission: Admission;
   sweep(signal: AbortSignal): Promise<Swept>;
@@ -122,6 +123,10 @@ export function createTokenService(deps: TokenServiceDeps): TokenService {
     revoke: async (id, caller, signal) => {
       await (await tokens()).revoke(id, caller, signal);
       // Releases the reservations of nodes that were joining with it.
+      await sweep(signal);
+    },
+    revokeInvited: async (nodeId, caller, signal) => {
+      await (await tokens()).revokeInvited(nodeId, caller, signal);
       await sweep(signal);
     },
     check: async (secret, claim, signal) => (await tokens()).check(secret, claim, signal),

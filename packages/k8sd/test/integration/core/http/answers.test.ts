@@ -69,7 +69,7 @@ describe("paths", () => {
   });
 
   test("answer 501 for another method of a known path, and 404 for an unknown one", async () => {
-    await using server = await serve(fakes({ routes: memberRoutes({} as MembershipApi) }));
+    await using server = await serve(fakes({ routes: memberRoutes({} as MembershipApi, { record: () => {} }) }));
     expect((await call(server.socket, "PATCH", "/1.0/k8sd/node")).json).toEqual(error(501, "Not Implemented"));
     const { json } = await call(server.socket, "POST", "/1.0/k8sd/worker/info", { body: {} });
     expect(json).toMatchObject({ error_code: 501, error: expect.stringContaining("only workers with its own k8sd") });

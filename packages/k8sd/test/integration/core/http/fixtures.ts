@@ -87,6 +87,7 @@ export function fakes(change: Partial<Fakes> = {}): Fakes {
     headerTokenHash: async (header) => sha256(`${header}-secret`),
     createToken: async ({ username }) => `token::${username}`,
     revokeToken: async () => {},
+    revokeAllTokens: async () => 0,
     checkToken: async (token) => (token === "good" ? { username: "ann", groups: ["dev"] } : undefined),
     setCapiAuthToken: async () => {},
     clusterStatus: async () => clusterStatus,

@@ -107,6 +107,23 @@ describe("listenTls", () => {
     await listener.close(0);
   });
 
+  test("serves other clients, and the same one, while a client keeps many idle connections", async () => {
+    const listener = await listenTls({ host: "127.0.0.1", port: 0, ...keyPair("n1") }, ok);
+    const port = Number(listener.address.split(":")[1]);
+    const open = async (localAddress: string) => {
+      const socket = connectSocket({ host: "127.0.0.1", port, localAddress }).on("error", () => undefined);
+      await once(socket.resume(), "connect");
+      return socket;
+    };
+    const other = await open("127.0.0.2");
+    const idle = [];
+    for (let count = 0; count < 1_030; count += 1) idle.push(await open("127.0.0.1"));
+    expect((await call(listener.address, "GET", "/")).status).toBe(200);
+    expect(other.destroyed).toBe(false);
+    expect(idle[0]?.destroyed).toBe(true);
+    await listener.close(0);
+  });
+
   test("rejects TLS versions before 1.2", async () => {
     const listener = await listenTls({ host: "127.0.0.1", port: 0, ...keyPair("n1") }, ok);
     const [host = "", port] = listener.address.split(":");

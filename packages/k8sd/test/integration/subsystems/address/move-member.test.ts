@@ -4,7 +4,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { temporaryFolder } from "../../../../../datastore/test/support/engine-process.ts";
 import { createPaths } from "../../../../src/core/host/paths.ts";
 import { nodeIdOf } from "../../../../src/core/node/key.ts";
+import { certifyKey } from "../../../../src/core/pki/certificate.ts";
+import { generateKey } from "../../../../src/core/pki/keys.ts";
 import { createMoves, type MovesDeps } from "../../../../src/subsystems/address/move-member.ts";
+import { publishServedNames } from "../../../../src/subsystems/certificates/publish-served-names.ts";
 import { keyPair } from "../../core/http/fixtures.ts";
 import {
   aClaim,
@@ -50,6 +53,25 @@ async function aWorker(name: string, address: string) {
 }
 
 describe("workers whose addresses have changed", () => {
+  test("cannot take an address that only another control plane has in its certificate", async () => {
+    const moves = await movesOf();
+    const { key } = await aWorker("c", "10.0.0.13");
+    const paths = createPaths({ root: join(folder.path, "other"), snap: folder.path, snapCommon: folder.path });
+    const names = { dns: [], ip: ["10.0.0.100"] };
+    await mkdir(paths.pki, { recursive: true });
+    const certificate = certifyKey({ subject: { commonName: "api" }, names, usages: ["server"] }, generateKey());
+    await writeFile(join(paths.pki, "apiserver.crt"), certificate);
+    const other = { nodeId: "founder", spec: { paths, addresses: [] }, config: { apiserver: {} } };
+    await publishServedNames(
+      () => other as never,
+      async () => one.datastore,
+    ).reconcile(signal());
+    const request = { addresses: ["10.0.0.100"], "k8sd-address": "10.0.0.100:6400", requests: {} };
+    await expect(moves.move(request, { key, source: "10.0.0.100" }, signal())).rejects.toThrow(
+      "the API server uses 10.0.0.100",
+    );
+  });
+
   test("can take over each other's addresses, because their calls prove them", async () => {
     const moves = await movesOf();
     const a = await aWorker("a", "10.0.0.11");

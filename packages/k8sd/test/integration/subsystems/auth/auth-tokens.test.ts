@@ -9,6 +9,8 @@ import { type AuthTokens, createAuthTokens } from "../../../../src/subsystems/au
 const signal = AbortSignal.timeout(240_000);
 let stack: AsyncDisposableStack;
 let tokens: AuthTokens;
+/** After a rotation of the seal key. */
+let later: AuthTokens;
 let stored: () => Promise<string>;
 
 beforeAll(async () => {
@@ -18,7 +20,8 @@ beforeAll(async () => {
     await startEngine(["--data-dir", folder.path, "--listen-client-urls", "http://127.0.0.1:0"]),
   );
   const datastore = stack.use(createEtcdClient({ endpoints: [engine.endpoint] }));
-  tokens = createAuthTokens(createLedgerStore(datastore), createSeal(randomBytes(32)));
+  tokens = createAuthTokens(createLedgerStore(datastore), createSeal(randomBytes(32)), Date.now);
+  later = createAuthTokens(createLedgerStore(datastore), createSeal(randomBytes(32)), Date.now);
   stored = async () => {
     const { kvs } = await datastore.range({ prefix: "k8sd/" });
     return kvs.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`).join("\n");
@@ -45,6 +48,15 @@ describe("auth tokens", () => {
 
     expect(await tokens.check(`token::${"0".repeat(40)}`, signal)).toBeUndefined();
     expect(await tokens.check("", signal)).toBeUndefined();
+  });
+
+  test("of one user end together, also those from before a rotation of the seal key", async () => {
+    const user = { username: "bea", groups: [] };
+    const other = await tokens.create({ ...user, groups: ["a"] }, signal);
+    const before = await tokens.create(user, signal);
+    await later.revoke(await later.create(user, signal), signal);
+    expect(await later.check(before, signal)).toBeUndefined();
+    expect(await later.check(other, signal)).toBeDefined();
   });
 
   test.each([

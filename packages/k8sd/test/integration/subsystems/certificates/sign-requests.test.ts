@@ -48,7 +48,9 @@ afterEach(async () => {
   await api[Symbol.asyncDispose]();
 });
 
-const members = [{ id: "w1-id", name: "w1", role: "worker", state: "active", addresses: ["10.0.0.2"] }];
+const members = [
+  { id: "w1-id", name: "w1", role: "worker", state: "active", addresses: ["10.0.0.2"], k8sdAddress: "10.0.0.2:6400" },
+];
 
 /** Creates a request of the node w1, and answers as the signer does with this configuration. */
 async function answerTo(spec: object, conditions: readonly object[], annotations = {}) {

@@ -112,7 +112,7 @@ async function createMember(name: string, architectures = [ownArchitecture]) {
     await writeFile(join(base, file), content);
     return importFrom(join(base, file));
   };
-  return { paths, images, notices, state, datastore, follow, importFrom, importAs, importAll };
+  return { key, paths, images, notices, state, datastore, follow, importFrom, importAs, importAll };
 }
 
 const statesOf = async ({ images }: Awaited<ReturnType<typeof createMember>>) =>
@@ -246,4 +246,10 @@ test("a member reads an archive of a control plane from any byte on", async () =
   expect(Buffer.concat(parts).length).toBe(999_995);
   expect(Buffer.concat(parts).subarray(0, 6).toString()).toBe("567890");
   await expect(client.archive("cd".repeat(32), 0, signal())).rejects.toMatchObject({ kind: "not-found" });
+});
+
+test("a report about archives that the cluster does not have is not stored", async () => {
+  const { key, images, datastore } = await createMember("n1");
+  await images.report({ archives: { unknown: { state: "failed", reason: "x".repeat(4_000) } } }, { key }, signal());
+  expect((await createImageArchives(datastore).reports(signal())).size).toBe(0);
 });

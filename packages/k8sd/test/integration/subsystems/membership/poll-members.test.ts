@@ -52,7 +52,7 @@ async function aWorker() {
   const input = changeNode({ ...base, nodeId: nodeKey.id, via }, { ...moved, k8sdAddress: "10.0.0.9:6400" });
   const db = openNodeDb(":memory:");
   const config = createKnownConfig(db);
-  const poll = pollMembers(input, { roster, mesh, config, nodeKey, now: Date.now });
+  const poll = pollMembers(() => input, { roster, mesh, config, nodeKey, now: Date.now });
   return { poll, asked, mesh, roster, config, nodeKey, [Symbol.asyncDispose]: () => server.close(0) };
 }
 

@@ -112,7 +112,7 @@ describe("signRequest", () => {
     const certificate = new X509Certificate(sign(kubelet, ["n1"], ["10.0.0.5"]));
     expect(namesOf(certificate)).toEqual({
       dns: ["n1", "machine-1"],
-      ip: ["10.0.0.5", "fd00::5", "fe80::1", "127.0.0.1", "::1"],
+      ip: ["10.0.0.5", "fd00::5", "fe80::1"],
     });
     expect(certificate.keyUsage).toEqual(["1.3.6.1.5.5.7.3.1"]);
   });

@@ -46,6 +46,17 @@ describe("plan of an upgrade", () => {
     ]);
   });
 
+  test("takes the release from the control planes", () => {
+    const other = release("9.0.0");
+    expect(prepareUpgrade([node("n1", old, next), node("w1", old, other)]).to).toEqual(next);
+    expect(prepareUpgrade([node("n1", next, undefined), node("w1", old, other), node("w2", old, next)]).to).toEqual(
+      next,
+    );
+    expect(reasons([node("n1", old, undefined), node("w1", old, other)])).toEqual([
+      "a newer release waits on w1, but on no control plane",
+    ]);
+  });
+
   test("names everything that is in the way, on all nodes", () => {
     const problem = { reason: "the new kubelet refuses an argument: unknown flag: --old", remedy: "Remove it." };
     const found = reasons([

@@ -30,7 +30,9 @@ export async function accept(server: Credentials, client: Credentials): Promise<
   });
   listener.listen(0, "127.0.0.1");
   await once(listener, "listening");
-  const socket = connect({ ...client, host: "127.0.0.1", port: (listener.address() as AddressInfo).port });
+  const { port } = listener.address() as AddressInfo;
+  // Only the chain is checked, because a worker's certificate has no loopback address.
+  const socket = connect({ ...client, host: "127.0.0.1", port, checkServerIdentity: () => undefined });
   try {
     const [answer] = await once(socket, "data");
     return String(answer) === "accepted";

@@ -1,32 +1,29 @@
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { pino } from "pino";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { createPaths } from "../../../../../src/core/host/paths.ts";
 import { createRefusedConfig } from "../../../../../src/core/ledger/refused-config.ts";
 import { nodeIdOf } from "../../../../../src/core/node/key.ts";
 import { createNotices } from "../../../../../src/core/node/notices.ts";
 import { certificateFile } from "../../../../../src/core/node/own-certificates.ts";
-import { completeNodePki, kubeconfigFiles } from "../../../../../src/core/node/pki.ts";
 import type { LocalNode } from "../../../../../src/core/node/record.ts";
 import { runningComponents } from "../../../../../src/core/node/service-changes.ts";
-import { changeNode } from "../../../../../src/core/node/spec.ts";
+import { serverNameFor } from "../../../../../src/core/pki/api-certificate.ts";
 import { certificateRow } from "../../../../../src/core/pki/certificate-table.ts";
 import { createCsr } from "../../../../../src/core/pki/csr.ts";
+import { fingerprint } from "../../../../../src/core/pki/fingerprint.ts";
 import { generateKey, privateKeyPem } from "../../../../../src/core/pki/keys.ts";
 import { pemDecode } from "../../../../../src/core/pki/pem.ts";
 import type { SuppliedPki } from "../../../../../src/core/pki/supplied.ts";
-import { readClusterSecrets, sealClusterSecrets } from "../../../../../src/core/secrets/cluster-secrets.ts";
+import { readClusterSecrets } from "../../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../../src/core/secrets/seal.ts";
 import { createRotationFollower } from "../../../../../src/subsystems/certificates/rotate-ca/follow.ts";
 import { keepPresentAuthorities } from "../../../../../src/subsystems/certificates/rotate-ca/keep-present.ts";
 import { createAuthorityRotation } from "../../../../../src/subsystems/certificates/rotate-ca/rotation.ts";
 import { identityOf, workerPki } from "../../../../../src/subsystems/certificates/worker-pki.ts";
-import { aPreparation } from "../../../../support/bootstrap-input.ts";
-import { createTestHost } from "../../../../support/fake-host.ts";
 import { type Fate, Killed, survive } from "../../membership/tokens/fate.ts";
 import {
   aClaim,
@@ -37,6 +34,7 @@ import {
   signal,
   type TestCluster,
 } from "../../membership/tokens/support.ts";
+import { createNode } from "./create-node.ts";
 import { accept } from "./handshake.ts";
 import { authority, type Check, copyOf, expectMutualTrust, type Node, opens } from "./trust.ts";
 
@@ -77,29 +75,19 @@ let aheadMs = 0;
 const notices = createNotices();
 /** What changed in Kubernetes. */
 let published: string[] = [];
+/** True while the worker has a release that sends no server name. */
+let isWorkerOld = false;
 /** Each seal key has another ID. */
 let sealKeys = 0;
-
-async function createNode(over: Partial<LocalNode>, supplied: SuppliedPki): Promise<Node> {
-  const host = await createTestHost();
-  const { root: top, snap, snapCommon } = host.paths;
-  const paths = createPaths({ root: top, snap, snapCommon });
-  const node = changeNode(aPreparation({ kubernetes: true, paths, config: { "datastore-type": "etcd" } }).input, over);
-  const pki = completeNodePki(node, supplied, new Date());
-  await writeFileAtomic({ path: paths.sealKey, content: Buffer.alloc(32, 7), mode: 0o600 });
-  const content = sealClusterSecrets(pki.cluster, await createSealFile(paths.sealKey)());
-  const sealed = { path: paths.clusterSecrets, content, mode: 0o600 };
-  for (const file of [...pki.files, ...kubeconfigFiles(node.spec, pki), sealed]) await writeFileAtomic(file);
-  return { host, node, isWorker: node.spec.role === "worker" };
-}
 
 /** A cluster whose CAs were never replaced. */
 beforeEach(async () => {
   aheadMs = 0;
+  isWorkerOld = false;
   await plane.datastore.txn({ success: [{ op: "delete", range: { prefix: "k8sd/rotation/" } }] }, { signal: signal() });
-  const via = { fingerprint: "", addresses: [], apiServers: [] };
   const first = await createNode({ nodeId: "founder", name: "n1" }, {});
   original = await readClusterSecrets(first.host.paths, await createSealFile(first.host.paths.sealKey)());
+  const via = { fingerprint: fingerprint(original["cluster-crt"] ?? ""), addresses: [], apiServers: [] };
   const second = await createNode({ nodeId: ids[0], name: "n2", via }, original);
   const names = ["kubelet", "kubelet-client", "kube-proxy-client"] as const;
   const pairs = names.map((name) => ({ name, key: generateKey() }));
@@ -146,6 +134,10 @@ function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
         published.push("CAs");
       }),
     },
+    revokeTokens: mortal(async () => {
+      published.push("revoked");
+    }),
+    runtime: { reload: async () => survive(fate) },
     sealKey: {
       state: async () => ({ id: String(sealKeys), "waiting-for": [] }),
       rotate: mortal(async () => {
@@ -168,7 +160,8 @@ function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
   const server = nodes.find(({ isWorker }) => !isWorker) ?? at;
   const ask = async (name: string, body: never): Promise<unknown> => {
     const of = started(server);
-    if (name === "memberAuthorities") return of.follower.forWorker(body, { key: workerKey }, signal());
+    const pinned = isWorkerOld ? {} : { serverName: serverNameFor(at.node.via?.fingerprint ?? "") };
+    if (name === "memberAuthorities") return of.follower.forWorker(body, { key: workerKey, ...pinned }, signal());
     const secrets = await readClusterSecrets(server.host.paths, await createSealFile(server.host.paths.sealKey)());
     const claim = { nodeId: ids[1], name: "w1", addresses: ["10.0.0.9"] };
     return {
@@ -301,6 +294,24 @@ test("waits for a node that is off, and names it", async () => {
   await everythingWorks();
 });
 
+test.each([
+  ["replaces the key of k8sd's API", false],
+  ["keeps the key of k8sd's API for a worker of an earlier release, and says so", true],
+])("the end of the old CAs %s", async (_what, isOld) => {
+  isWorkerOld = isOld;
+  const running = nodes.map((node) => started(node));
+  const [{ rotation }] = running as [Running];
+  await rotation.change("begin", false, signal());
+  await settle(running);
+  await rotation.change("finish", true, signal());
+  const state = await settle(running);
+  expect([state?.phase, state?.["api-key-kept-for"]]).toEqual(["none", isOld ? ["w1"] : undefined]);
+  const present = await readFile(nodes[0].host.paths.clusterCert, "utf8");
+  expect(present === original["cluster-crt"]).toBe(isOld);
+  expect(await readFile(nodes[1].host.paths.clusterCert, "utf8")).toBe(present);
+  for (const { node } of nodes.slice(1)) expect(node.via?.fingerprint).toBe(fingerprint(present));
+});
+
 test("returns to the old CAs and keys until they end", async () => {
   const running = nodes.map((node) => started(node));
   const [{ rotation }] = running as [Running];
@@ -331,7 +342,7 @@ test("the old ones end in Kubernetes although a worker is off, and the worker ge
   await first.rotation.change("finish", true, signal());
   for (let rounds = 0; rounds < 4; rounds += 1) for (const { look } of [first, second]) await look();
   expect(await first.rotation.state(signal())).toMatchObject({ phase: "done", "waiting-for": ["w1"] });
-  expect(published).toEqual(["tokens", "tokens", "CAs"]);
+  expect(published).toEqual(["revoked", "tokens", "tokens", "CAs", "revoked"]);
   expect((await settle([first, second, worker]))?.phase).toBe("none");
 });
 

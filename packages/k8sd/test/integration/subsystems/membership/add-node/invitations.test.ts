@@ -35,6 +35,7 @@ async function invite(stack: AsyncDisposableStack) {
       remove: (hash) => void stored.delete(hash),
     },
     joinTokens: {
+      revokeInvited: async () => {},
       create: async ({ role }) => {
         const secret = `secret-${ids.length}`;
         ids.push(idOfHash(hashOfSecret(secret)));

@@ -11,6 +11,7 @@ import { runInProcess } from "../../../../../../cli/test/support/in-process.ts";
 import { decodeJoinToken } from "../../../../../src/core/ledger/join-token.ts";
 import { createInvitationRest } from "../../../../../src/subsystems/membership/add-node/rest.ts";
 import { call, fingerprint, keyPair } from "../../../core/http/fixtures.ts";
+import { aGuest, asRoot, signal } from "./clients.ts";
 import { bootstrap, createNode, freePort, membersOf, type TestNode } from "./nodes.ts";
 
 let founder: TestNode;
@@ -93,6 +94,16 @@ describe("a token of 'k8s add-node'", () => {
     expect([first.role, again.role]).toEqual(["worker", "worker"]);
     expect(await ask("v2.0", { token, hostname: "w6", worker: true })).toMatchObject({ status: 500 });
     expect(await ask("v2.0", { token, hostname: "w5" })).toMatchObject({ status: 500 });
+  });
+
+  test("takes the join tokens that machines got with it along when it is revoked", async () => {
+    const token = (await addNode("--format", "token", "--token-ttl", "600")).trim();
+    const { text } = await ask("v2.0", { token, hostname: "w7", worker: true });
+    const [invited, other] = [await aGuest(founder, "w7", JSON.parse(text).join_token), await aGuest(founder, "w8")];
+    await asRoot(founder, "DELETE", "/1.0/k8sd/cluster/invitations");
+    await expect(invited.reserve()).rejects.toThrow("the token was revoked");
+    await other.reserve();
+    await other.link.advance("release", signal());
   });
 
   test("with a lifetime works for many machines, also after a restart of k8sd", async () => {

@@ -1,0 +1,47 @@
+import { describe, expect, test } from "vitest";
+import type { ClusterConfig } from "../../../../src/core/config/types.ts";
+import { refuseForeignNames } from "../../../../src/subsystems/certificates/claimed-names.ts";
+
+const node = (name: string, address: string) =>
+  ({
+    id: name,
+    name,
+    role: name.startsWith("n") ? "control-plane" : "worker",
+    state: "active",
+    addresses: [address],
+    k8sdAddress: `${address}:6400`,
+  }) as const;
+
+const config = {
+  kubelet: { "cluster-domain": "example.local" },
+  network: { "service-cidr": "10.152.183.0/24" },
+  apiserver: { "extra-sans": ["API.example.org", "10.0.0.11"] },
+} as ClusterConfig;
+const members = [node("n1", "10.0.0.1"), node("n2", "10.0.0.2"), node("w1", "10.0.0.11"), node("w2", "10.0.0.12")];
+const silent = () => ({ silentSince: "2026-08-20T10:00:00Z" });
+
+describe("refuseForeignNames", () => {
+  test.each([
+    ["w3", "10.0.0.2", "cannot use the address of n2"],
+    ["10.0.0.2", "10.0.0.13", "cannot use the address of n2"],
+    ["api.example.org", "10.0.0.13", "the API server uses api.example.org"],
+    ["of-n2.example.org", "10.0.0.13", "the API server uses of-n2.example.org"],
+    ["kubernetes.default.svc.example.local", "10.0.0.13", "the API server uses kubernetes."],
+  ])("rejects a worker %s at %s, also from that address and while control planes are silent", (name, address, text) => {
+    const inUse = { config, members, served: ["of-n2.example.org"], contact: silent };
+    expect(() => refuseForeignNames({ ...node(name, address), source: address }, inUse)).toThrow(text);
+  });
+
+  test("accepts the address of another worker for a new machine only from that address, or while that worker is silent", () => {
+    const claim = { ...node("w3", "10.0.0.12"), source: "10.0.0.13" };
+    expect(() => refuseForeignNames(claim, { config, members })).toThrow("cannot use the address of w2");
+    refuseForeignNames(claim, { config, members, contact: silent });
+    refuseForeignNames({ ...claim, source: "::ffff:10.0.0.12" }, { config, members });
+  });
+
+  test("renews for an address that another worker or a load balancer has too, but not a control plane", () => {
+    const own = node("w1", "10.0.0.11");
+    refuseForeignNames(own, { config, members: [...members, node("w3", "10.0.0.11")] });
+    expect(() => refuseForeignNames(own, { config, members: [...members, node("n3", "10.0.0.11")] })).toThrow("of n3");
+  });
+});
