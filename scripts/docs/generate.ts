@@ -234,7 +234,7 @@ const unlisted = ["config", "local-node-status", "list-images", "helm"];
 /** Commands that pass all arguments to another program, also `--help`. */
 const otherPrograms: Readonly<Record<string, string>> = {
   kubectl:
-    "Runs `kubectl` with all arguments: `sudo k8s kubectl get pods -A`. On a control plane it has all rights, on a worker those of kubelet.",
+    "Runs `kubectl` with all arguments: `sudo k8s kubectl get pods -A`. On a control plane it has all rights, on a worker those of kubelet. Without root, it uses [your kubeconfig](../users.md#kubectl-and-helm-without-root).",
   helm: "Runs the machine's `helm` with all arguments, on a control plane: `sudo k8s helm list -A`. Without root, it uses your kubeconfig on any node.",
 };
 

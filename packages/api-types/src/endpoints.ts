@@ -4,8 +4,12 @@ import { contractEndpoints } from "./endpoints-contract.ts";
 import { ownEndpoints } from "./endpoints-own.ts";
 import { type EndpointName, type Route, routes } from "./routes.ts";
 import { secretsEndpoints } from "./secrets.ts";
+import { userEndpoints } from "./users.ts";
 
-const rules = { ...contractEndpoints, ...ownEndpoints, ...secretsEndpoints } satisfies Record<EndpointName, unknown>;
+const rules = { ...contractEndpoints, ...ownEndpoints, ...secretsEndpoints, ...userEndpoints } satisfies Record<
+  EndpointName,
+  unknown
+>;
 
 type Spec<N extends EndpointName> = (typeof rules)[N];
 

@@ -37,3 +37,4 @@ export * from "./snap.ts";
 export * from "./snapshots.ts";
 export * from "./stop-start.ts";
 export * from "./upgrade.ts";
+export * from "./users.ts";

@@ -44,6 +44,10 @@ export const routes = {
 
   reviewNodeAccess: { method: "POST", path: "/1.0/kubernetes/auth/node-webhook" },
 
+  createUserKubeconfig: { method: "POST", path: "/1.0/k8sd/users/kubeconfig" },
+  oidcKubeconfig: { method: "GET", path: "/1.0/k8sd/users/oidc-kubeconfig" },
+  listUserTokens: { method: "GET", path: "/1.0/k8sd/users/tokens" },
+  revokeUserTokens: { method: "DELETE", path: "/1.0/k8sd/users/tokens" },
   listJoinTokens: { method: "GET", path: "/1.0/k8sd/cluster/tokens" },
   revokeJoinToken: { method: "DELETE", path: "/1.0/k8sd/cluster/tokens/{id}" },
 

@@ -42,6 +42,7 @@ import { statusCommand } from "./commands/status.ts";
 import { stopCommand } from "./commands/stop.ts";
 import { tokensCommand } from "./commands/tokens.ts";
 import { upgradeCommand } from "./commands/upgrade.ts";
+import { usersCommand } from "./commands/users.ts";
 import { versionCommand } from "./commands/version.ts";
 import { capiCommand } from "./commands/x-capi.ts";
 import { shimPidsCommand } from "./commands/x-print-shim-pids.ts";
@@ -67,6 +68,7 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "dashboard", create: dashboardCommand },
       { name: "version", create: versionCommand },
       { name: "config", create: configCommand, hidden: true },
+      { name: "users", create: usersCommand },
       { name: "kubectl", create: kubectlCommand },
       { name: "helm", create: helmCommand, hidden: true },
     ],

@@ -13,6 +13,8 @@ General:
                                         command runs
   version [options]                     Print the versions of the installed
                                         programs
+  users [options]                       List and revoke the kubeconfigs of 'k8s
+                                        config --user'
   kubectl [args...]                     Integrated Kubernetes kubectl client
 
 Clustering:

@@ -46,3 +46,10 @@ test("kube-apiserver rejects the certificate of a node that is not a member", as
   const refusal = async () => (await kubectlWith(...certificate, "get", "--raw", "/api/v1/services")).stderr;
   await expect.poll(refusal, { interval: 1_000 }).toContain("a node that is not a member");
 });
+
+test("kube-apiserver accepts a user's kubeconfig, and gives it no rights of its own", async () => {
+  const { founder } = sharedCluster();
+  await founder.writeFile("/root/bea.conf", (await founder.run("k8s", "config", "--user", "bea")).stdout);
+  const refusal = async () => (await k8s(founder, ["kubectl", "--kubeconfig=/root/bea.conf", "get", "pods"])).stderr;
+  await expect.poll(refusal).toContain('User "bea" cannot list');
+});

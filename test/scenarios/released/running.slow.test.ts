@@ -80,7 +80,7 @@ describe.skipIf(reason !== undefined)("an upgrade of the daemon in a running clu
   test("restarts only the services with new files and flags, and no Pod", async () => {
     await expect.poll(() => each(updates), within).toEqual([["done"], ["done"]]);
     expect(await changed()).toEqual([
-      ["containerd", "kube-controller-manager", "kubelet", "kube-proxy"],
+      ["containerd", "kube-apiserver", "kube-controller-manager", "kubelet", "kube-proxy"],
       ["containerd", "kubelet", "kube-proxy"],
     ]);
     expect(await argumentsOf(n1, "kube-controller-manager")).toContain(

@@ -1,4 +1,5 @@
 import { type Command, Option } from "commander";
+import { secondsOf } from "../input/lifetime.ts";
 import { type CommonOptions, connect, requireLocalNode, requireRoot } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
@@ -70,27 +71,6 @@ export function refreshCertsCommand(deps: CliDeps): Command {
     const end = goTime(answer["expiration-seconds"]);
     deps.print(`Certificates have been successfully refreshed, and will expire at ${end}.\n`);
   });
-}
-
-const unitSeconds: Readonly<Record<string, number>> = {
-  y: 31_536_000,
-  mo: 2_592_000,
-  d: 86_400,
-  h: 3_600,
-  m: 60,
-  s: 1,
-};
-
-function secondsOf(text: string): number {
-  if (text.length < 2) throw new CliError(`Error: invalid TTL length: ${text}\n`);
-  const [, count = "", unit = ""] = /^(\d{1,12})(y|mo|d|h|m|s)$/.exec(text) ?? [];
-  const seconds = Number(count) * (unitSeconds[unit] ?? 0);
-  if (unit === "" || !Number.isSafeInteger(seconds)) {
-    throw new CliError(
-      `Error: invalid TTL format: ${text}. Use a whole number with y, mo, d, h, m or s, for example 1y.\n`,
-    );
-  }
-  return seconds;
 }
 
 async function readCertificates(path: string, deps: CliDeps): Promise<object> {

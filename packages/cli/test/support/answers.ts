@@ -4,6 +4,7 @@ import { localNode, readyCluster } from "./statuses.ts";
 
 const at = "2026-08-21T10:00:00.000Z";
 const secretsKey = { name: "k8sd-0123456789ab", created: "2026-08-21T10:00:00.000Z" };
+const userToken = { id: "0a1b2c3d4e5f", user: "ann", groups: ["dev", "ops"], expires: "2026-09-20T10:00:00.000Z" };
 const later = "2026-08-21T10:00:04.250Z";
 
 const snapshot: Snapshot = {
@@ -70,6 +71,10 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     ],
   },
   revokeJoinToken: {},
+  createUserKubeconfig: { kubeconfig: "kind: Config\n", token: userToken },
+  oidcKubeconfig: { kubeconfig: "kind: Config\n" },
+  listUserTokens: { tokens: [userToken, { id: "5f4e3d2c1b0a", user: "prometheus", groups: [] }] },
+  revokeUserTokens: { tokens: [userToken] },
   createInvitation: { token: "c".repeat(32), check: "0123456789ab", addresses: ["10.0.0.1:25000", "[fd00::1]:25000"] },
   revokeInvitations: {},
   removeNode: {},

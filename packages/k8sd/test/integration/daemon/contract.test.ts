@@ -13,6 +13,8 @@ const valid: { readonly [N in EndpointName]?: RequestInputOf<N> } = {
   capiCreateJoinToken: { name: "", worker: true },
   capiRemoveNode: { name: "nobody", force: true },
   createAuthToken: { username: "ann", groups: ["dev"] },
+  createUserKubeconfig: { user: "bea", ttl: 60e9 },
+  revokeUserTokens: { user: "nobody" },
   revokeAuthToken: { token: "token::none" },
   reviewToken: { spec: { token: "token::none" } },
   // A valid one opens a port.
@@ -72,6 +74,8 @@ const refusals: { readonly [N in EndpointName]?: number } = {
   reviewToken: 401,
   snapRefresh: 500,
   revokeJoinToken: 404,
+  revokeUserTokens: 404,
+  oidcKubeconfig: 409,
   createInvitation: 400,
   ownMembership: 401,
   recover: 409,
@@ -181,7 +185,7 @@ describe("after the bootstrap", () => {
   const harmless = [
     ...["createJoinToken", "kubeconfig", "updateClusterConfig", "createAuthToken", "revokeAuthToken", "reviewToken"],
     ...["reviewNodeAccess", "capiCreateJoinToken", "setCapiAuthToken", "capiApproveCertificates", "snapRefresh"],
-    ...["snapRefreshStatus", "setSnapshotSchedule", "audit"],
+    ...["snapRefreshStatus", "setSnapshotSchedule", "audit", "createUserKubeconfig", "revokeUserTokens"],
   ] as const satisfies EndpointName[];
   const odd: readonly unknown[] = [
     ...[

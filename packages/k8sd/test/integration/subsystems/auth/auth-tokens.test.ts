@@ -59,6 +59,23 @@ describe("auth tokens", () => {
     expect(await later.check(other, signal)).toBeDefined();
   });
 
+  test("that expire are stored as hashes, and end with all others but not with a user's other token", async () => {
+    const user = { username: "cem", groups: [] };
+    const { secret } = await tokens.issue(user, Date.now() + 3_600_000, signal);
+    expect(await stored()).not.toContain(secret.slice(-20));
+    await tokens.revoke(await tokens.create(user, signal), signal);
+    expect(await later.check(secret, signal)).toEqual(user);
+    await later.revokeAll(signal);
+    expect(await later.check(secret, signal)).toBeUndefined();
+  });
+
+  test("that have expired are deleted with the next one", async () => {
+    const { facts } = await tokens.issue({ username: "dan", groups: [] }, Date.now() - 1, signal);
+    expect(await stored()).toContain(facts.key);
+    await tokens.issue({ username: "dan", groups: [] }, Date.now() + 60_000, signal);
+    expect(await stored()).not.toContain(facts.key);
+  });
+
   test.each([
     [{ username: "", groups: [] }, "username cannot be empty"],
     [{ username: "ada", groups: [""] }, "invalid groups: group cannot be empty"],

@@ -25,6 +25,11 @@ test("a restore keeps removals and revocations, and revokes join tokens", async 
   const [stolen, kept] = [await aWorker(founder, "stolen"), await aWorker(founder, "kept")];
   const guest = await aGuest(founder, "guest");
   const [revoked, valid] = [await tokenOf("ann"), await tokenOf("bob")];
+  const kubeconfigToken = async (user: string) => {
+    const { kubeconfig } = await call<{ kubeconfig: string }>(endpoints.createUserKubeconfig, { user, ttl: 3_600e9 });
+    return /token: (\S+)/.exec(kubeconfig)?.[1] ?? "";
+  };
+  const [cem, dan] = [await kubeconfigToken("cem"), await kubeconfigToken("dan")];
   await call(endpoints.setCapiAuthToken, { token: "old" });
   const { key } = await call<{ key: string }>(endpoints.createSnapshotKey, { replace: true });
   const { path } = await call<{ path: string }>(endpoints.saveSnapshot, {});
@@ -32,6 +37,7 @@ test("a restore keeps removals and revocations, and revokes join tokens", async 
   await call(endpoints.removeNode, { name: "stolen", force: true });
   await call(endpoints.setCapiAuthToken, { token: "new" });
   await call(endpoints.revokeAuthToken, { token: revoked });
+  await call(endpoints.revokeUserTokens, { user: "cem" });
   // The node has its copy before a restore asks, when the datastore may be lost.
   await vi.waitUntil(async () => {
     const { nodes, records } = await readRevoked(founder.paths);
@@ -49,6 +55,7 @@ test("a restore keeps removals and revocations, and revokes join tokens", async 
   await expect(stolen.link.ask("renewMember", { requests: {} }, signal())).rejects.toMatchObject({ kind: "forbidden" });
   await expect(guest.reserve()).rejects.toThrow("the token was revoked");
   expect([await isValid(revoked), await isValid(valid)]).toEqual([false, true]);
+  expect([await isValid(cem), await isValid(dan)]).toEqual([false, true]);
   expect(await tokenOf("ann")).not.toBe(revoked);
   expect([await isCapiToken("old"), await isCapiToken("new")]).toEqual([false, true]);
   const { entries } = await call<{ entries: { action: string; outcome: string }[] }>(endpoints.audit, {});

@@ -45,6 +45,7 @@ test("a control plane and a worker that was off replace their CAs, after which n
   const guest = await aGuest(founder, "guest");
   const user = { username: "ann", groups: ["system:masters"] };
   const bearer = await asRoot<{ token: string }>(founder, "POST", endpoints.createAuthToken.path, user);
+  await asRoot(founder, "POST", endpoints.createUserKubeconfig.path, { user: "bea", ttl: 3_600e9 });
   const port = await freePort();
   const invitation = await asRoot<{ token: string }>(founder, "POST", endpoints.createInvitation.path, { port });
   const { key } = await asRoot<{ key: string }>(founder, "POST", endpoints.createSnapshotKey.path, { replace: true });
@@ -88,6 +89,7 @@ test("a control plane and a worker that was off replace their CAs, after which n
   expect(await readFile(clusterCert, "utf8")).not.toBe(stolen.cert);
   await expect(guest.reserve()).rejects.toThrow("the token was revoked");
   expect((await founder.call("POST", endpoints.reviewToken.path, { spec: bearer })).status).toBe(401);
+  expect(await asRoot(founder, "GET", endpoints.listUserTokens.path)).toEqual({ tokens: [] });
   await asRoot(founder, "POST", endpoints.createInvitation.path, { port });
   const body = { token: invitation.token, hostname: "thief" };
   expect((await call(`127.0.0.1:${port}`, "POST", "/cluster/api/v2.0/join", { body })).text).toMatch(/invalid token/i);
