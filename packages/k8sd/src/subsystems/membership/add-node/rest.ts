@@ -5,6 +5,7 @@ import { Hono } from "hono";
 import type { Logger } from "pino";
 import { z } from "zod";
 import type { Role } from "../../../core/components/component.ts";
+import { scalarAsBoolean } from "../../../core/config/yaml-scalar.ts";
 import { decode, readBody } from "../../../core/http/body.ts";
 import { toAnswer } from "../../../core/http/errors.ts";
 
@@ -62,7 +63,8 @@ export function createInvitationRest({ welcome, log, closing }: InvitationRestDe
       try {
         const { incoming } = c.env;
         const request = decode(joinRequest, await readBody(incoming, bodyBytes), false);
-        const isWorker = alwaysWorker || request.worker === true || request.worker === "as-worker";
+        const isWorker =
+          alwaysWorker || request.worker === "as-worker" || scalarAsBoolean(String(request.worker)) === true;
         const guest: Guest = {
           name: request.hostname,
           role: isWorker ? "worker" : "control-plane",

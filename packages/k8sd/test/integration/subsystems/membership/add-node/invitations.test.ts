@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { expect, test } from "vitest";
 import { freePorts } from "../../../../../../datastore/test/support/free-ports.ts";
-import { encodeJoinToken } from "../../../../../src/core/ledger/join-token.ts";
+import { decodeJoinToken, encodeJoinToken } from "../../../../../src/core/ledger/join-token.ts";
 import { hashOfSecret, idOfHash } from "../../../../../src/core/ledger/token-rules.ts";
+import { openNodeDb } from "../../../../../src/core/node-db/node-db.ts";
 import { createInvitations } from "../../../../../src/subsystems/membership/add-node/invitations.ts";
-import type { Invitation } from "../../../../../src/subsystems/membership/add-node/store.ts";
+import { createInvitationStore, type Invitation } from "../../../../../src/subsystems/membership/add-node/store.ts";
 import { call, keyPair } from "../../../core/http/fixtures.ts";
 
 const { signal } = new AbortController();
@@ -50,8 +51,8 @@ async function invite(stack: AsyncDisposableStack) {
   stack.defer(() => invitations.close());
   const [port = 0] = await freePorts(1);
   await invitations.create({ token, ttl: 0, port }, { actor: "root", source: "unix" }, signal);
-  const ask = (hostname: string) =>
-    call(`127.0.0.1:${port}`, "POST", "/cluster/api/v2.0/join", { body: { token, hostname } });
+  const ask = (hostname: string, worker: unknown = false) =>
+    call(`127.0.0.1:${port}`, "POST", "/cluster/api/v2.0/join", { body: { token, hostname, worker } });
   const isOpen = () =>
     call(`127.0.0.1:${port}`, "GET", "/health").then(
       () => true,
@@ -72,6 +73,14 @@ test("a machine can use its token again after the join token of its first attemp
   expect(await isOpen()).toBe(false);
 });
 
+test("a script that sends the role as text gets no token for a control plane", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { ask } = await invite(stack);
+  for (const worker of ["as-worker", "true", "yes"]) {
+    expect(decodeJoinToken(JSON.parse((await ask("w1", worker)).text).join_token).role).toBe("worker");
+  }
+});
+
 test("a request that arrives while the port closes is answered", async () => {
   await using stack = new AsyncDisposableStack();
   const { reconcile, issued, ask, isOpen } = await invite(stack);
@@ -86,4 +95,20 @@ test("a request that arrives while the port closes is answered", async () => {
   expect(await late).toMatchObject({ status: 500, text: expect.stringContaining("Invalid token") });
   await closed;
   expect(await isOpen()).toBe(false);
+});
+
+test("a token for workers is stored so that a release without such tokens discards it", () => {
+  using db = openNodeDb(":memory:");
+  const store = createInvitationStore(db);
+  const invitation: Invitation = {
+    hash: "h",
+    clusterId: "c1",
+    port: 1,
+    reusable: true,
+    expiresAt: 1,
+    workersOnly: true,
+  };
+  store.write(invitation);
+  expect(store.list()).toEqual([invitation]);
+  expect(db.prepare("SELECT value ->> 'clusterId' FROM invitation").pluck().get()).toBe("");
 });
