@@ -47,6 +47,12 @@ export const configKeys = {
     type: "string",
     meaning: "`wireguard`: [encrypt](../network.md#encryption) packets between the Pods of different nodes",
   },
+  "network.anti-spoofing": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    meaning: "drop packets that Pods send with [other addresses than their own](../network.md#source-addresses)",
+  },
 
   "dns.enabled": { type: "boolean", default: false, meaning: "run [CoreDNS](../features.md#dns)" },
   "dns.cluster-domain": {

@@ -12,6 +12,7 @@ if (reason !== undefined) console.log(`skipped: ${reason}`);
 const afterBootstrap = `network:
   enabled: true
   kube-proxy-enabled: false
+  anti-spoofing: true
 dns:
   enabled: true
   cluster-domain: cluster.local

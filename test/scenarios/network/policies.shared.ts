@@ -24,6 +24,9 @@ test("a NetworkPolicy admits only the selected Pod of another node, until it is 
   const connect = `echo | nc -w 3 ${address} 80 || echo dropped`;
   await expect.poll(() => kubectl(founder, "exec", "denied", "--", "sh", "-c", connect)).toBe("dropped\n");
   await fetches(founder, "allowed", address, "guarded");
+  const own = await fieldOf(founder, "pod", "denied", ".status.podIP");
+  const { stdout } = await founder.run("nft", "list", "table", "bridge", "k8sd-sources");
+  expect(stdout, "a new cluster ties each Pod to its address").toContain(`ip saddr ${own} accept`);
 
   await kubectl(founder, "delete", "networkpolicy", "guarded");
   await fetches(founder, "denied", address, "guarded");

@@ -88,7 +88,7 @@ async function cleanRoutes(host: Cleaned, signal: AbortSignal): Promise<void> {
 }
 
 async function cleanFirewall(host: Cleaned, signal: AbortSignal): Promise<void> {
-  for (const name of Object.values(ownTables)) await deleteTable(["inet", name], host, signal);
+  for (const name of Object.values(ownTables)) await deleteTable(name.split(" "), host, signal);
   for (const family of [4, 6] as const) {
     for (const program of await firewallPrograms(family, host, signal)) {
       const { stdout } = await host.run([`${program}-save`], { signal });

@@ -7,13 +7,14 @@ import type { Controller } from "../../core/operations/controller.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
 import type { NetworkApi } from "./api.ts";
 import { applyPodFirewall } from "./firewall/apply-pod-firewall.ts";
+import { preventSpoofing } from "./firewall/prevent-spoofing.ts";
 import { followNameServers } from "./follow-name-servers.ts";
 import { enforcePolicies } from "./policies/enforce-policies.ts";
 import { checkPodNetwork } from "./probe/check-pod-network.ts";
 import { createOtherPodProbes } from "./probe/other-nodes.ts";
 import { enableForwarding } from "./routing/enable-forwarding.ts";
 import { filterTunnels } from "./routing/filter-tunnels.ts";
-import { createPodEncryption } from "./routing/pod-encryption.ts";
+import { createPodEncryption, type PodEncryption } from "./routing/pod-encryption.ts";
 import { readKernelRoutes, routePods } from "./routing/route-pods.ts";
 import { routeServices } from "./routing/route-services.ts";
 import { encryptionPossible, findWireguardObstacle } from "./routing/wireguard.ts";
@@ -28,13 +29,27 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
   function podNetworkControllers(member: Member): readonly Controller[] {
     const { nodeId } = member.node;
     const port = (): number => tunnelPort(core.config.current()?.config);
-    const encryption = createPodEncryption(nodeId, {
+    const config = () => core.config.current()?.config ?? core.self().config;
+    const spoofing = preventSpoofing(spec, {
+      host,
+      notices,
+      isWanted: () => config().network["anti-spoofing"] === true,
+      onChange: core.config.onChange,
+    });
+    const wireguard = createPodEncryption(nodeId, {
       host,
       notices,
       nodeKey: core.nodeKey.privateKey,
       spec,
-      isWanted: () => isEncrypted(core.config.current()?.config ?? core.self().config),
+      isWanted: () => isEncrypted(config()),
     });
+    const encryption: PodEncryption = {
+      prepare: async (known, signal) => {
+        const state = await wireguard.prepare(known, signal);
+        spoofing.setEncryption(state);
+        return state;
+      },
+    };
     const check = checkPodNetwork(spec, {
       host,
       isBusy: core.isBusy,
@@ -50,6 +65,7 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       routePods(nodeId, { run: host.run, members, tunnelPort: port, encryption, kernelRoutes: readKernelRoutes }),
       filterTunnels({ host, members, tunnelPort: port }),
       applyPodFirewall(spec, host),
+      spoofing,
       enforcePolicies(spec, { host, notices, kube: member.kubeAs("proxy") }),
       member.afterApiServer(check),
     ];

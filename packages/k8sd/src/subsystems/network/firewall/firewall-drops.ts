@@ -63,7 +63,7 @@ export interface DroppingChain {
 }
 
 /** Tables of kube-proxy and k8sd, and those of iptables, which `iptables-save` shows. */
-const excludedTables = /^((ip|ip6) (filter|nat|mangle|raw|security|kube-proxy)|inet k8sd-(policies|tunnels))$/;
+const excludedTables = /^((ip|ip6) (filter|nat|mangle|raw|security|kube-proxy)|(inet|bridge) k8sd-\w+)$/;
 
 /**
  * Finds the chains through which packets enter nftables tables that drop or reject packets.

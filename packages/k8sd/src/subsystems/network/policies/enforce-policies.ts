@@ -8,10 +8,10 @@ import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { type KubeObject, namespaces, networkPolicies, pods, type Resource } from "../../../core/kube/resources.ts";
 import type { Notice, Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
-import { readPodAddresses } from "../cni/pod-addresses.ts";
+import { type PodLink, readPodLinks } from "../cni/pod-links.ts";
 import { watchPodResults } from "../cni/pod-results.ts";
-import { type PolicyFacts, policyPod } from "./policy-rules.ts";
-import { createPolicyTable, type RefusedPolicy } from "./policy-table.ts";
+import { type PolicyFacts, type PolicyPod, policyPod } from "./policy-rules.ts";
+import { createPolicyTable, type RefusedPolicy, type Unapplied } from "./policy-table.ts";
 
 export interface NetworkPoliciesDeps {
   readonly host: Pick<Host, "run">;
@@ -50,8 +50,7 @@ export function enforcePolicies(
 
   async function write(facts: PolicyFacts, signal: AbortSignal): Promise<void> {
     try {
-      const refused = await table.write(facts, signal);
-      notices.set(condition, refused.length === 0 ? undefined : refusedNotice(refused));
+      notices.set(condition, noticeOf(await table.write(facts, signal)));
     } catch (error) {
       signal.throwIfAborted();
       notices.set(condition, notApplied(errorText(error), remedyOf(error)));
@@ -88,8 +87,8 @@ export function enforcePolicies(
     const copies: Copies = {};
     const following: Promise<void>[] = [];
     let changed = Promise.withResolvers<void>();
-    /** Of this node's Pods. */
-    let addresses: ReadonlyMap<string, readonly string[]> = new Map();
+    /** Of this node's Pods, by their UID. */
+    let links: ReadonlyMap<string, readonly PodLink[]> = new Map();
     let hasNewAddresses = true;
     const follow = <T extends KubeObject, Kept>(
       resource: Resource<T>,
@@ -138,9 +137,9 @@ export function enforcePolicies(
           if (hasNewAddresses) {
             // First, because files may change while they are read.
             hasNewAddresses = false;
-            addresses = await readPodAddresses(spec().paths);
+            links = Map.groupBy(await readPodLinks(spec().paths), ({ uid }) => uid);
           }
-          const current = found.map((pod) => ({ ...pod, addresses: addresses.get(pod.uid) ?? pod.addresses }));
+          const current = found.map((pod) => withLinks(pod, links.get(pod.uid)));
           await write({ policies, pods: current, namespaces: labels }, until);
         }
         await Promise.race([changed.promise, sleep(checkMs, until)]);
@@ -181,6 +180,19 @@ export function enforcePolicies(
       }
     },
   };
+}
+
+function withLinks(pod: PolicyPod, links: readonly PodLink[] | undefined): PolicyPod {
+  if (links === undefined) return pod;
+  const addresses = [...new Set(links.flatMap((link) => link.addresses))];
+  return { ...pod, addresses, interfaces: links.flatMap(({ port }) => port ?? []) };
+}
+
+function noticeOf({ refused, broadcasts }: Unapplied): Notice | undefined {
+  if (refused.length > 0) return refusedNotice(refused);
+  if (broadcasts === undefined) return undefined;
+  const message = `On this node, NetworkPolicies do not apply to the broadcasts that Pods receive: ${broadcasts}`;
+  return { reason: "BroadcastsPass", message, harmless: true };
 }
 
 function notApplied(why: string, remedy: string): Notice {

@@ -1,4 +1,5 @@
 import { formatIp, normalizeIp, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
+import { bridgeName } from "../../../core/components/cni-config.ts";
 import { matchesLabels } from "../../../core/kube/label-selector.ts";
 import type {
   ContainerPort,
@@ -7,6 +8,7 @@ import type {
   NetworkPolicyPort,
   Pod,
 } from "../../../core/kube/resources.ts";
+import { renderChain } from "../firewall/nft-table.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -20,6 +22,8 @@ export interface PolicyPod {
   readonly addresses: readonly string[];
   /** Those with a name. */
   readonly ports: readonly ContainerPort[];
+  /** Of a Pod of this node: its interfaces at the bridge. */
+  readonly interfaces?: readonly string[];
 }
 
 export interface PolicyFacts {
@@ -65,54 +69,98 @@ export function renderPolicies(node: string, facts: PolicyFacts): string {
   return directions.map((direction) => directionChains(direction, local, facts)).join("");
 }
 
-function directionChains(direction: Direction, local: readonly PolicyPod[], facts: PolicyFacts): string {
+/**
+ * Renders the rules for broadcasts and multicasts between the Pods of a node. Their destination names no Pod, so the bridge applies the
+ * ingress policies of the Pod behind each interface. `renderPolicies` covers the sender's egress policies.
+ */
+export function renderBroadcasts(node: string, facts: PolicyFacts): string {
+  // Such packets do not cross nodes.
+  const local = facts.pods.filter((pod) => pod.node === node);
+  const { chains, isolated } = podChains("ingress", local, { ...facts, pods: local }, behindInterfaces);
+  const targets = [...isolated].flatMap(([{ interfaces = [], addresses }, chain]) =>
+    interfaces.map((name) => ({ name: `"${name}"`, addresses, chain })),
+  );
+  if (targets.length === 0) return "";
+  const lines = [
+    "type filter hook forward priority -200; policy accept;",
+    "ether type arp accept",
+    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept",
+    // `renderPolicies` decides about packets to a Pod's own address.
+    ...families.flatMap((family) => {
+      const own = targets.flatMap(({ name, addresses }) =>
+        addresses.filter((address) => familyOf(address) === family).map((address) => `${name} . ${address}`),
+      );
+      return own.length === 0 ? [] : [`oifname . ${family === 4 ? "ip" : "ip6"} daddr { ${own.join(", ")} } accept`];
+    }),
+    `oifname vmap { ${targets.map(({ name, chain }) => `${name} : goto ${chain}`).join(", ")} }`,
+  ];
+  return chains + renderChain("broadcasts", lines);
+}
+
+/** Matches the packets that go to one of these Pods; nothing when none can get any. */
+type Receiving = (pods: readonly PolicyPod[], family: Family) => readonly string[];
+
+const atAddresses: Receiving = (pods, family) => amongAddresses(`${family === 4 ? "ip" : "ip6"} daddr`, pods, family);
+
+const behindInterfaces: Receiving = (pods) => {
+  const names = pods.flatMap(({ interfaces = [] }) => interfaces.map((name) => `"${name}"`));
+  return names.length === 0 ? [] : [`oifname { ${names.join(", ")} }`];
+};
+
+/** @returns the chains that accept what the policies allow and drop the rest, and the chain of each Pod that a policy selects */
+function podChains(direction: Direction, local: readonly PolicyPod[], facts: PolicyFacts, receiving: Receiving) {
   const policies = facts.policies.filter((policy) => appliesTo(policy, direction));
   /** Chains by the policies that they call, because most Pods of a namespace have the same. */
-  const chains = new Map<string, string>();
+  const names = new Map<string, string>();
   const used = new Set<number>();
-  const targets = new Map<string, string>();
+  const isolated = new Map<PolicyPod, string>();
   for (const pod of local) {
     const own = policies.flatMap((policy, at) => (selects(policy, pod) ? [at] : []));
     if (own.length === 0) continue;
     const key = own.join(" ");
-    const name = chains.get(key) ?? `${direction}-pods-${chains.size}`;
-    chains.set(key, name);
+    const name = names.get(key) ?? `${direction}-pods-${names.size}`;
+    names.set(key, name);
     for (const at of own) used.add(at);
-    for (const address of pod.addresses) targets.set(address, name);
+    isolated.set(pod, name);
   }
-  if (targets.size === 0) return "";
   const policyChain = (at: number): string => `${direction}-policy-${at}`;
-  return [
-    ...[...used].map((at) => chain(policyChain(at), policyRules(policies[at] ?? {}, direction, local, facts))),
-    ...[...chains].map(([key, name]) =>
-      chain(name, [...key.split(" ").map((at) => `jump ${policyChain(Number(at))}`), "counter drop"]),
+  const chains = [
+    ...[...used].map((at) =>
+      renderChain(policyChain(at), policyRules(policies[at] ?? {}, direction, local, facts, receiving)),
     ),
-    chain(direction, [
-      `type filter hook forward priority ${direction === "egress" ? -2 : -1}; policy accept;`,
-      "ct direction reply accept",
-      "ct state related accept",
-      // IPv6 finds neighbours with these.
-      "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept",
-      // Pods of a node share a link, and no policy knows their addresses there.
-      "ip6 saddr fe80::/10 drop",
-      "ip6 daddr { fe80::/10, ff02::/16 } drop",
-      ...families.flatMap((family) => {
-        const own = [...targets].filter(([address]) => familyOf(address) === family);
-        if (own.length === 0) return [];
-        const ip = family === 4 ? "ip" : "ip6";
-        const side = direction === "egress" ? "saddr" : "daddr";
-        return [
-          // A Pod always reaches itself, also through its Service.
-          `${ip} saddr . ${ip} daddr { ${own.map(([address]) => `${address} . ${address}`).join(", ")} } accept`,
-          `${ip} ${side} vmap { ${own.map(([address, name]) => `${address} : goto ${name}`).join(", ")} }`,
-        ];
-      }),
-    ]),
+    ...[...names].map(([key, name]) =>
+      renderChain(name, [...key.split(" ").map((at) => `jump ${policyChain(Number(at))}`), "counter drop"]),
+    ),
   ].join("");
+  return { chains, isolated };
 }
 
-function chain(name: string, lines: readonly string[]): string {
-  return `\tchain ${name} {\n${lines.map((line) => `\t\t${line}\n`).join("")}\t}\n`;
+function directionChains(direction: Direction, local: readonly PolicyPod[], facts: PolicyFacts): string {
+  const { chains, isolated } = podChains(direction, local, facts, atAddresses);
+  const targets = new Map([...isolated].flatMap(([pod, name]) => pod.addresses.map((address) => [address, name])));
+  if (targets.size === 0) return "";
+  const lines = [
+    `type filter hook forward priority ${direction === "egress" ? -2 : -1}; policy accept;`,
+    "ct direction reply accept",
+    "ct state related accept",
+    // IPv6 finds neighbours with these.
+    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept",
+    // Pods of a node share a link, and no policy knows their addresses there. This hook may also see other bridges.
+    `iifname "${bridgeName}" ip6 saddr fe80::/10 drop`,
+    `iifname "${bridgeName}" ip6 daddr { fe80::/10, ff02::/16 } drop`,
+    ...families.flatMap((family) => {
+      const own = [...targets].filter(([address]) => familyOf(address) === family);
+      if (own.length === 0) return [];
+      const ip = family === 4 ? "ip" : "ip6";
+      const side = direction === "egress" ? "saddr" : "daddr";
+      return [
+        // A Pod always reaches itself, also through its Service.
+        `${ip} saddr . ${ip} daddr { ${own.map(([address]) => `${address} . ${address}`).join(", ")} } accept`,
+        `${ip} ${side} vmap { ${own.map(([address, name]) => `${address} : goto ${name}`).join(", ")} }`,
+      ];
+    }),
+  ];
+  return chains + renderChain(direction, lines);
 }
 
 /** The API server fills in `policyTypes`. */
@@ -130,6 +178,7 @@ function policyRules(
   direction: Direction,
   local: readonly PolicyPod[],
   facts: PolicyFacts,
+  receiving: Receiving,
 ): readonly string[] {
   const { ingress = [], egress = [] } = policy.spec ?? {};
   const namespace = policy.metadata?.namespace ?? "";
@@ -148,7 +197,10 @@ function policyRules(
         peers.length === 0
           ? [""]
           : [...amongAddresses(side, found, family), ...peers.flatMap((peer) => blockMatch(side, peer, family))];
-      const services = ports.length === 0 ? [""] : ports.flatMap((port) => portMatches(port, receivers, family));
+      const services =
+        ports.length === 0
+          ? [""]
+          : ports.flatMap((port) => portMatches(port, receivers, (pods) => receiving(pods, family)));
       return places.flatMap((place) => services.map((service) => `${place} ${service} accept`.trim()));
     });
   });
@@ -191,7 +243,7 @@ function rangeText(cidr: string, family: Family): string | undefined {
 function portMatches(
   { protocol = "TCP", port, endPort }: NetworkPolicyPort,
   receivers: readonly PolicyPod[],
-  family: Family,
+  goingTo: (pods: readonly PolicyPod[]) => readonly string[],
 ): readonly string[] {
   const name = protocol.toLowerCase();
   if (port === undefined) return [`meta l4proto ${name}`];
@@ -201,10 +253,9 @@ function portMatches(
   const numbers = new Set(
     receivers.flatMap(({ ports }) => ports.filter(hasPort).map(({ containerPort }) => containerPort)),
   );
-  const to = `${family === 4 ? "ip" : "ip6"} daddr`;
   return [...numbers].flatMap((number) => {
     const pods = receivers.filter(({ ports }) => ports.some((each) => hasPort(each) && each.containerPort === number));
-    return amongAddresses(to, pods, family).map((place) => `${place} ${name} dport ${number}`);
+    return goingTo(pods).map((place) => `${place} ${name} dport ${number}`);
   });
 }
 

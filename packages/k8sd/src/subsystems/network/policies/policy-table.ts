@@ -5,8 +5,15 @@ import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { NetworkPolicy } from "../../../core/kube/resources.ts";
-import { checkTable, hasTable, ownTables, replaceTable } from "../firewall/nft-table.ts";
-import { type PolicyFacts, renderPolicies } from "./policy-rules.ts";
+import {
+  checkTable,
+  createOptionalTable,
+  hasTable,
+  ownTables,
+  renderChain,
+  replaceTable,
+} from "../firewall/nft-table.ts";
+import { type PolicyFacts, renderBroadcasts, renderPolicies } from "./policy-rules.ts";
 
 const closedChain = "until-policies-are-known";
 
@@ -19,7 +26,13 @@ export interface RefusedPolicy {
   readonly reason: string;
 }
 
-/** The kernel's table with the rules of NetworkPolicies. */
+export interface Unapplied {
+  readonly refused: readonly RefusedPolicy[];
+  /** Why the policies do not apply to broadcasts, and the remedy. */
+  readonly broadcasts: string | undefined;
+}
+
+/** The kernel's tables with the rules of NetworkPolicies. */
 export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
   /** Undefined while the rules of an earlier start may be there. */
   let written: string | undefined;
@@ -30,14 +43,19 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
   /** Tells the next start of the machine, which deletes all rules, that there are policies. */
   const marker = (): string => join(spec().paths.cniState, "has-network-policies");
 
-  async function put(rules: string, signal: AbortSignal): Promise<void> {
-    if (rules === written && (rules === "" || (await hasTable(ownTables.policies, host, signal)))) return;
+  /** Written separately, so that a kernel without its family still applies the policies to all other packets. */
+  const broadcasts = createOptionalTable(ownTables.broadcasts, host);
+
+  /** @returns false when the kernel had these rules already */
+  async function put(rules: string, signal: AbortSignal): Promise<boolean> {
+    if (rules === written && (rules === "" || (await hasTable(ownTables.policies, host, signal)))) return false;
     const isFirst = written === undefined || written === "";
     if (rules !== "" && isFirst) await writeFileAtomic({ path: marker(), content: "", mode: 0o600 });
     await replaceTable(ownTables.policies, rules, host, signal);
     isClosed = false;
     if (rules === "") await removeFile(marker());
     written = rules;
+    return true;
   }
 
   async function findRefused(facts: PolicyFacts, signal: AbortSignal): Promise<ReadonlyMap<string, RefusedPolicy>> {
@@ -57,16 +75,16 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
   }
 
   return {
-    /**
-     * Applies all policies. One that is refused allows nothing, and does not keep the others from being applied.
-     * @returns the refused ones
-     */
-    write: async (facts: PolicyFacts, signal: AbortSignal): Promise<readonly RefusedPolicy[]> => {
-      const putWithout = async (known: typeof refused): Promise<readonly RefusedPolicy[]> => {
+    /** Applies all policies. One that is refused allows nothing, and does not keep the others from being applied. */
+    write: async (facts: PolicyFacts, signal: AbortSignal): Promise<Unapplied> => {
+      const putWithout = async (known: typeof refused): Promise<Unapplied> => {
         const policies = facts.policies.map((policy) => (known.has(JSON.stringify(policy)) ? emptied(policy) : policy));
-        await put(renderPolicies(spec().name, { ...facts, policies }), signal);
+        const accepted = { ...facts, policies };
+        // A restart of the firewall deletes both tables.
+        const mayBeGone = await put(renderPolicies(spec().name, accepted), signal);
         refused = known;
-        return [...known.values()];
+        const problem = await broadcasts.put(renderBroadcasts(spec().name, accepted), mayBeGone, signal);
+        return { refused: [...known.values()], broadcasts: problem };
       };
       try {
         return await putWithout(new Map());
@@ -90,6 +108,7 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
     },
 
     clear: async (signal: AbortSignal): Promise<void> => {
+      await broadcasts.put("", true, signal);
       try {
         await put("", signal);
       } catch (error) {
@@ -108,7 +127,7 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
       if (written !== undefined || !(await exists(marker()))) return false;
       if (await hasTable(ownTables.policies, host, signal)) {
         // The process before may have closed them and ended.
-        const argv = ["nft", "list", "chain", "inet", ownTables.policies, closedChain];
+        const argv = ["nft", "list", "chain", ...ownTables.policies.split(" "), closedChain];
         isClosed = (await host.run(argv, { signal, okExitCodes: [1] })).exitCode === 0;
         return isClosed;
       }
@@ -147,5 +166,5 @@ function closedPods(podCidrs: readonly string[]): string {
       return [`${ip} saddr ${cidr} counter drop`, `${ip} daddr ${cidr} counter drop`];
     }),
   ];
-  return `\tchain ${closedChain} {\n${lines.map((line) => `\t\t${line}\n`).join("")}\t}\n`;
+  return renderChain(closedChain, lines);
 }

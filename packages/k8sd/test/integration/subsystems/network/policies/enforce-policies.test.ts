@@ -1,4 +1,4 @@
-import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { access, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
@@ -90,6 +90,21 @@ test("isolates a Pod as soon as the network plugins have given it an address", a
   ];
   await writeFile(join(cniState, "results/k8sd-1-eth0"), JSON.stringify({ cniArgs, result }));
   await expect.poll(() => written.at(-1)).toContain("10.1.0.7 : goto");
+});
+
+test("applies the policies in a kernel that cannot filter broadcasts, and says so", async () => {
+  objects = { networkpolicies: [denyAll], pods: [web], namespaces: [{ metadata: { name: "default" } }] };
+  const result = { ips: [{ address: "10.1.0.5/24" }], interfaces: [{ name: "cni0" }, { name: "veth1" }] };
+  await mkdir(join(cniState, "results"));
+  await writeFile(join(cniState, "results/k8sd-1-eth0"), JSON.stringify({ cniArgs: [["K8S_POD_UID", "u1"]], result }));
+  start(async (_argv, { input }) => {
+    if (String(input).includes("table bridge")) throw new AppError("internal", "Operation not supported");
+    if (typeof input === "string") written.push(input);
+    return { exitCode: 0, stdout: "", stderr: "" };
+  });
+  await expect.poll(() => notices.all()).toMatchObject([{ reason: "BroadcastsPass", harmless: true }]);
+  expect(written).toEqual([expect.stringContaining("10.1.0.5 : goto")]);
+  notices.clear();
 });
 
 test("removes old rules and never reads Pods while there is no policy", async () => {

@@ -3,6 +3,7 @@ import type { NetworkPolicy, Pod } from "../../../../../src/core/kube/resources.
 import {
   type PolicyPod,
   policyPod,
+  renderBroadcasts,
   renderPolicies,
 } from "../../../../../src/subsystems/network/policies/policy-rules.ts";
 
@@ -52,8 +53,8 @@ describe("rules of NetworkPolicies", () => {
 		ct direction reply accept
 		ct state related accept
 		icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept
-		ip6 saddr fe80::/10 drop
-		ip6 daddr { fe80::/10, ff02::/16 } drop
+		iifname "cni0" ip6 saddr fe80::/10 drop
+		iifname "cni0" ip6 daddr { fe80::/10, ff02::/16 } drop
 		ip saddr . ip daddr { 10.1.0.5 . 10.1.0.5, 10.1.0.6 . 10.1.0.6 } accept
 		ip daddr vmap { 10.1.0.5 : goto ingress-pods-0, 10.1.0.6 : goto ingress-pods-0 }
 	}
@@ -144,4 +145,22 @@ describe("Pods for policies", () => {
   ])("leave out one that %s", (_why, pod) => {
     expect(policyPod(pod)).toBeUndefined();
   });
+});
+
+test("an isolated Pod gets broadcasts only from the Pods of its node that a policy allows", () => {
+  const ports = [{ name: "gossip", protocol: "UDP", containerPort: 7946 }] as const;
+  const web = aPod("10.1.0.5", { interfaces: ["veth1"], ports });
+  const near = aPod("10.1.0.6", { interfaces: ["veth2"], labels: { app: "client" } });
+  const from = [{ podSelector: { matchLabels: { app: "client" } } }];
+  const ingress = [{ from, ports: [{ port: "gossip", protocol: "UDP" as const }] }];
+  const policy = { metadata: { namespace: "shop" }, spec: { podSelector: { matchLabels: { app: "web" } }, ingress } };
+  const text = renderBroadcasts("n1", { policies: [policy], pods: [web, near, client], namespaces });
+  expect(rulesOf(text, "broadcasts").slice(-2)).toEqual([
+    'oifname . ip daddr { "veth1" . 10.1.0.5 } accept',
+    'oifname vmap { "veth1" : goto ingress-pods-0 }',
+  ]);
+  expect(rulesOf(text, "ingress-policy-0")).toEqual([
+    'ip saddr { 10.1.0.6 } oifname { "veth1" } udp dport 7946 accept',
+  ]);
+  expect(renderBroadcasts("n1", { policies: [policy], pods: [near], namespaces })).toBe("");
 });
