@@ -74,6 +74,8 @@ describe.skipIf(reason !== undefined)("users", () => {
     const asAnn = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "env", `HOME=${home}`];
     expect(await follow("kubectl and helm without root", asAnn)).toContain("No resources found in shop");
     expect(await shell("k8s kubectl get secrets -n kube-system || :", asAnn)).toContain('User "ann" cannot list');
+    await shell("chown root .kube; chmod 750 .kube");
+    expect(await shell("k8s kubectl get pods || :", asAnn)).toContain(`make ${home}/.kube and its file config yours`);
   });
 
   test("can merge their kubeconfigs", async () => {

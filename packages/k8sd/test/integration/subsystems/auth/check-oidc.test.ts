@@ -56,6 +56,15 @@ describe("findOidcFault", () => {
     expect(await faultWith({ ca: "" })).toContain("Set oidc.ca");
   });
 
+  test("reports a provider whose certificate is for another name", async () => {
+    const { files } = makeTestPki(join(node.base, "other"));
+    const tls = { cert: await readFile(files.cert), key: await readFile(files.key) };
+    await using server = createServer(tls).listen(0, "127.0.0.2");
+    await once(server, "listening");
+    const issuer = `https://127.0.0.2:${(server.address() as AddressInfo).port}`;
+    expect(await faultWith({ issuer, ca: await readFile(files.ca, "utf8") })).toContain("does not match certificate");
+  });
+
   test("reports a URL that serves a web page", async () => {
     expect(await faultWith({ issuer: origin })).toContain("no discovery document");
   });
