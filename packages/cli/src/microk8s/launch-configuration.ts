@@ -1,7 +1,11 @@
 import type { BootstrapConfig, UserFacingClusterConfig } from "@k8sd/api-types";
-import { type LaunchFile, readLaunchFile, unusedLaunchKeys } from "@k8sd/k8sd/core/config/launch-file.ts";
-import type { Problem } from "@k8sd/k8sd/core/config/user-files.ts";
-import { scalarAsBoolean } from "@k8sd/k8sd/core/config/yaml-scalar.ts";
+import {
+  type LaunchFile,
+  type Problem,
+  readLaunchFile,
+  scalarAsBoolean,
+  unusedLaunchKeys,
+} from "@k8sd/k8sd/core/config/user-files.ts";
 import { tokenPattern } from "@k8sd/lib/token-proof.ts";
 import { CliError } from "../terminal/cli-error.ts";
 import { renamedAddons } from "./addons.ts";

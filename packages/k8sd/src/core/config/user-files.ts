@@ -20,7 +20,9 @@ import { keysOf, type Parsed, parse, parseText, readDocument } from "./read-docu
 import { storedForm, userFacingProblems } from "./user-facing.ts";
 import { problemsOf } from "./validate.ts";
 
+export { type LaunchFile, readLaunchFile, unusedLaunchKeys } from "./launch-file.ts";
 export type { Problem } from "./problems.ts";
+export { scalarAsBoolean } from "./yaml-scalar.ts";
 
 export interface Checked<T> {
   /** Undefined when the document has a problem. */
