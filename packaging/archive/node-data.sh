@@ -57,7 +57,7 @@ is_own_file() {
     *.k8s-snapshot | */local.key) false ;;
     node-token | .node-token.tmp | args/.*.tmp | args/conf.d/.*.tmp | args/k8sd.new | layers/001-k8s.yaml) ;;
     args/conf.d/auth-token-webhook.conf | args/conf.d/authorization.yaml | args/conf.d/authorization-webhook.conf) ;;
-    args/conf.d/k8sd-authentication.yaml) ;;
+    args/conf.d/k8sd-authentication.yaml | var/lib/k8sd/state/encryption-config.yaml) ;;
     args/conf.d/kubelet.yaml | args/conf.d/k8s-apiserver-proxy.json) ;;
     args/conf.d/k8sd-audit-policy.yaml | var/log/audit/audit.log | var/log/audit/audit-*.log) ;;
     # The installation copied these, and users may have changed them since.
@@ -66,6 +66,7 @@ is_own_file() {
     args/k8s* | args/kube* | args/etcd | args/containerd | args/*-env | lock/*) ;;
     var/lib/k8s-datastore*/datastore.db | var/lib/k8s-datastore*/datastore.db-wal | var/lib/k8s-datastore*/datastore.db-shm) ;;
     var/lib/k8s-datastore*/datastore.db-journal | var/lib/k8s-datastore*/datastore.db.wal-size) ;;
+    var/lib/k8s-datastore*/datastore.db.vacuum) ;;
     var/lib/k8s-datastore*/datastore.db.lock | var/lib/k8s-datastore*/datastore.db.lock-journal) ;;
     var/lib/k8sd/dns/* | var/lib/k8sd/state/*) ;;
     *) false ;;

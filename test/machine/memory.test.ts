@@ -59,6 +59,8 @@ describe.skipIf(reason !== undefined)("a node whose Pod takes all memory", () =>
   test("protects k8sd and the components from the OOM killer", async () => {
     const scores = await machine.run("cat", ...(await processes()).map((pid) => `/proc/${pid}/oom_score_adj`));
     expect(scores.stdout.trim().split("\n")).toEqual(units.map(() => "-999"));
+    const limits = await machine.run("cat", `/proc/${(await processes())[0]}/limits`);
+    expect(limits.stdout).toMatch(/^Max core file size +0 /m);
   });
 
   test("evicts a Pod that leaks, while the API and 'k8s status' respond", { timeout: 2 * fillMs }, async () => {

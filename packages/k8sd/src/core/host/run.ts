@@ -1,6 +1,9 @@
+import { randomUUID } from "node:crypto";
+import { type FileHandle, open, unlink } from "node:fs/promises";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { execa } from "execa";
 import type { RunOptions, RunResult } from "./host.ts";
+import { dropOomProtection } from "./oom-score.ts";
 
 /** A command that prints more is stopped before it fills the memory. */
 const maxOutputCharacters = 8 * 1024 * 1024;
@@ -18,7 +21,8 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
     options.signal.throwIfAborted();
     // Computed deadlines have fractions, which `execa` refuses.
     const timeoutMs = Math.ceil(options.timeoutMs ?? 30_000);
-    const result = await execa(program, args, {
+    await using input = options.input === undefined ? undefined : await unnamedFile(options.input);
+    const child = execa(program, args, {
       env: { ...baseEnv, ...options.env },
       timeout: timeoutMs,
       cancelSignal: options.signal,
@@ -26,8 +30,11 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
       // SIGKILL after SIGTERM: no program may hold up the daemon.
       forceKillAfterDelay: 1_000,
       reject: false,
-      ...(options.input === undefined ? { stdin: "ignore" as const } : { input: options.input }),
+      // The types of `execa` lack the file descriptors above 9.
+      stdin: input === undefined ? "ignore" : (input.fd as 0),
     });
+    dropOomProtection(child.pid);
+    const result = await child;
     options.signal.throwIfAborted();
 
     const { stdout, stderr, exitCode } = result;
@@ -51,6 +58,19 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
     }
     return { exitCode, stdout, stderr };
   };
+}
+
+/** Node.js gives children a socket instead of a pipe, which nftables 1.0.9 refuses to read. This file is in memory, so a full disk does not matter. */
+async function unnamedFile(content: string): Promise<FileHandle> {
+  const path = `/dev/shm/k8sd-${randomUUID()}`;
+  const file = await open(path, "wx", 0o600);
+  try {
+    await file.writeFile(content);
+    return await open(path, "r");
+  } finally {
+    await file.close();
+    await unlink(path);
+  }
 }
 
 function failure(

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import type { EtcdClientOptions } from "@k8sd/datastore/client/channel.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { dropOomProtection } from "../../core/host/oom-score.ts";
 import { errorFromJson } from "../../core/operations/errors.ts";
 import type { SnapshotHeader } from "./format/header.ts";
 import type { FileKeys } from "./format/key.ts";
@@ -85,6 +86,7 @@ export async function runWork<W extends WriteWork | TryWork>(
   signal.throwIfAborted();
   const [program = "", ...args] = argv;
   const child = spawn(program, args, { stdio: ["pipe", "pipe", "pipe"] });
+  dropOomProtection(child.pid);
   let output = "";
   child.stderr.on("data", (chunk: Buffer) => {
     output = (output + chunk.toString()).slice(-keptOutput);

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { AppError, errorCode, errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { orAborted, poll } from "@k8sd/lib/wait.ts";
+import { dropOwnOomProtection } from "../oom-score.ts";
 import { parseProcessStat, processIds, readBootId, readProcessStat } from "../processes.ts";
 import { resolveIdentity } from "../users.ts";
 import type { Identity } from "./plan.ts";
@@ -50,7 +51,7 @@ export async function spawnProcess(options: SpawnOptions): Promise<Process> {
   try {
     const record = await open(options.recordPath, "w", 0o600);
     try {
-      const child = spawn("/bin/sh", ["-c", recordAndBecome, "sh", ...options.argv], {
+      const child = spawn("/bin/sh", ["-c", `${dropOwnOomProtection}; ${recordAndBecome}`, "sh", ...options.argv], {
         cwd: options.identity.workingDir,
         env: options.env,
         detached: true,

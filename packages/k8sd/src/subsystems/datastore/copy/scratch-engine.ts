@@ -4,6 +4,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { poll } from "@k8sd/lib/wait.ts";
+import { dropOomProtection } from "../../../core/host/oom-score.ts";
 import { openStore, type StoreAccess } from "./store-access.ts";
 
 export interface ScratchEngineOptions {
@@ -31,6 +32,7 @@ export async function withScratchEngine<T>(
   const flags = ["--data-dir", join(directory, "data"), "--listen-client-urls", url, "--log-level", "error"];
   // When this process is killed, the engine's standard input ends and the engine exits.
   const child = spawn(program, [...before, ...flags, "--until-stdin-ends"], { stdio: ["pipe", "pipe", "pipe"] });
+  dropOomProtection(child.pid);
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (chunk: Buffer) => {

@@ -44,7 +44,7 @@ export function renderChain(name: string, lines: readonly string[]): string {
   return `\tchain ${name} {\n${lines.map((line) => `\t\t${line}\n`).join("")}\t}\n`;
 }
 
-/** Keeps a table that the node can work without, and runs `nft` only for new rules or when asked to verify. */
+/** Keeps a table that the node can work without, and runs `nft` only for new rules, after a failure or when asked to verify. */
 export function createOptionalTable(name: OwnTable, host: Pick<Host, "run">) {
   /** Undefined while the rules of an earlier start may be there. */
   let wanted: string | undefined;
@@ -58,12 +58,12 @@ export function createOptionalTable(name: OwnTable, host: Pick<Host, "run">) {
   return {
     /**
      * @param chains empty to delete the table
-     * @param verify also tries again after a failure, and restores a deleted table
+     * @param verify also restores a deleted table
      * @returns why the rules are not applied, and the remedy
      */
     put: async (chains: string, verify: boolean, signal: AbortSignal): Promise<string | undefined> => {
       const isSame = chains === wanted;
-      if (isSame && !verify) return problem;
+      if (isSame && !verify && problem === undefined) return undefined;
       try {
         const isThere = isSame && problem === undefined && (chains === "" || (await hasTable(name, host, signal)));
         if (!isThere) await write(chains, signal);

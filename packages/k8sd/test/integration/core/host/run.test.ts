@@ -16,6 +16,11 @@ describe("run", () => {
     expect((await run(sh('echo "$BASE $X"; cat'), { signal, env: { X: "x" }, input: "in" })).stdout).toBe("base x\nin");
   });
 
+  test("passes input as a file without a name, which programs can open as /dev/stdin", async () => {
+    const script = "stat -L -c '%F %a %h' /dev/stdin; cat /dev/stdin";
+    expect((await run(sh(script), { signal, input: "rules" })).stdout).toBe("regular file 600 0\nrules");
+  });
+
   test("reports exit code and the end of the output when a command fails", async () => {
     const script = "i=0; while [ $i -lt 200 ]; do i=$((i+1)); echo line $i >&2; done; exit 7";
     await expect(run(sh(script), { signal })).rejects.toMatchObject({
