@@ -26,6 +26,7 @@ for (1..3) { $socket->send("$text\\n"); select undef, undef, undef, 0.1 }`;
 /** Appends the datagrams of two ports to a file. */
 const receiver = `use IO::Socket::IP; use IO::Select;
 my $all = IO::Select->new(map { IO::Socket::IP->new(Proto => "udp", LocalHost => "::", V6Only => 0, LocalPort => $_) } 5000, 5001);
+setsockopt $_, 0, 49, 1 for $all->handles; # IP_MULTICAST_ALL
 open my $file, ">>", $ARGV[0]; $file->autoflush;
 while (my @ready = $all->can_read) { for (@ready) { $_->recv(my $text, 99); print $file $text } }`;
 

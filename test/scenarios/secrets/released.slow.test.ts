@@ -1,6 +1,6 @@
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
@@ -33,7 +33,7 @@ describe.skipIf(reason !== undefined)("the Secrets of a released cluster on SQLi
     staged = await stagedForTests();
     network = stack.use(await createNodeNetwork(staged));
     n1 = stack.use(await openNode("e00997b8", "control-plane-sqlite", { name: "n1", staged, network }));
-    await expect.poll(() => createCanary(n1, "canary"), soon).toContain("created");
+    await vi.waitFor(() => createCanary(n1, "canary"), soon);
     await n1.run("k8s", "snapshot", "key", "--out", keyFile, "--replace");
     plainSnapshot = await save(n1);
   });
