@@ -5,7 +5,7 @@ import { k8s, kubectl } from "../../expect-node.ts";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Network } from "../../hosts/network.ts";
 import type { Host } from "../../hosts/types.ts";
-import { createNode, createNodeNetwork } from "../../node.ts";
+import { callDaemon, createNode, createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
 import { keyFile, restore, save } from "../backup/snapshots.ts";
 import { openNode } from "../released/open.ts";
@@ -33,6 +33,11 @@ describe.skipIf(reason !== undefined)("the Secrets of a released cluster on SQLi
     staged = await stagedForTests();
     network = stack.use(await createNodeNetwork(staged));
     n1 = stack.use(await openNode("e00997b8", "control-plane-sqlite", { name: "n1", staged, network }));
+    // The daemon restarts this release's kube-apiserver once.
+    await vi.waitFor(async () => {
+      const operations = expect.arrayContaining([expect.objectContaining({ kind: "update", state: "done" })]);
+      expect(await callDaemon(n1, "GET", "/1.0/k8sd/operations")).toMatchObject({ metadata: { operations } });
+    }, soon);
     await vi.waitFor(() => createCanary(n1, "canary"), soon);
     await n1.run("k8s", "snapshot", "key", "--out", keyFile, "--replace");
     plainSnapshot = await save(n1);

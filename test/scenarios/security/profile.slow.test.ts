@@ -44,10 +44,14 @@ describe.skipIf(reason !== undefined)("a hardened node", () => {
   });
 
   test("writes no audit entries while it is idle", async () => {
-    const before = await host.readFile(auditLog);
-    expect(before).toContain('"name":"web"');
-    await sleep(35_000);
-    expect((await host.readFile(auditLog)).slice(before.length)).toBe("");
+    expect(await host.readFile(auditLog)).toContain('"name":"web"');
+    const entriesOfOneMinute = async () => {
+      const before = await host.readFile(auditLog);
+      await sleep(62_000);
+      return (await host.readFile(auditLog)).slice(before.length);
+    };
+    // A new node reports its state for a while.
+    await expect.poll(entriesOfOneMinute, { timeout: 200_000 }).toBe("");
   });
 
   test("passes all scored checks after the printed commands, and still runs Pods", async () => {

@@ -243,7 +243,8 @@ export function createRunner(deps: RunnerDeps): Runner {
       if (known !== undefined) return known;
       const { kind } = plan.operation;
       if (live !== undefined) {
-        throw new AppError("conflict", `cannot start ${kind}: a ${live.kind} is under way`, {
+        const article = /^[aeiou]/.test(live.kind) ? "an" : "a";
+        throw new AppError("conflict", `cannot start ${kind}: ${article} ${live.kind} is under way`, {
           remedy: `Wait until operation ${live.run.id} ends, or cancel it${cancelCommand(live.run.id)}.`,
           retryable: true,
         });
