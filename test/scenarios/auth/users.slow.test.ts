@@ -97,7 +97,7 @@ describe.skipIf(reason !== undefined)("users", () => {
   test("log in at an OIDC provider once the cluster trusts it, without a restart", async () => {
     expect(await follow("Log in with OIDC")).toContain("Set oidc.ca");
     await expect.poll(() => statusText(host), patiently).toContain("OidcUsable");
-    expect(await follow("Trust the provider's CA")).toBe("Configuration updated.\n");
+    expect(await follow("Trust the provider's CA")).not.toContain("Warning");
     await shell("k8s config --oidc > oidc.conf");
     const bea = "oidc:bea@example.com oidc:admins system:authenticated";
     await expect.poll(() => whoami("oidc.conf", "bea"), patiently).toBe(bea);

@@ -120,15 +120,15 @@ export function createConfigure(
     const differences = configDifferences(withAccess(config, known), withAccess(next, access));
     const changesOidc = self.kubernetes && differences.some(({ key }) => key.startsWith("oidc."));
     const login = changesOidc ? await findOidcFault(changeNode(self, { config: next }).spec, signal) : undefined;
-    const all = login === undefined ? [...warnings] : [...warnings, login];
-    return { requested, next, differences, response: all.length === 0 ? {} : { warnings: all } };
+    const response = withWarning(warnings.length === 0 ? {} : { warnings: [...warnings] }, login);
+    return { requested, next, differences, response, login };
   }
 
   async function begin(
     order: ConfigureOrder,
     { requestId, caller, until, signal }: Asked & Deadline,
   ): Promise<OperationRun> {
-    const { requested, differences, response } = await changed(order, signal);
+    const { requested, differences, response, login } = await changed(order, signal);
     if (differences.length === 0) {
       // A configuration that kept a service from starting is tried again.
       await createRefusedConfig(await deps.connections().datastore()).clear(signal);
@@ -138,7 +138,7 @@ export function createConfigure(
     const run = deps.runner.start(plan, { timeoutMs: Math.max(until - deps.now(), 0) });
     const details = { keys: differences.map(({ key }) => key).join(", ") };
     recordAudit(deps.audit, caller, { action: "cluster.configure", details }, run.result);
-    return run;
+    return { ...run, result: run.result.then((result) => withWarning(result as UpdateClusterConfigResponse, login)) };
   }
 
   async function preview(order: ConfigureOrder, signal: AbortSignal): Promise<UpdateClusterConfigResponse> {
@@ -162,6 +162,10 @@ export function createConfigure(
       startWhenIdle(() => begin(order, { ...by, until, signal }), { kind: "configure", requestId, signal, tell }),
     );
   };
+}
+
+function withWarning(response: UpdateClusterConfigResponse, warning: string | undefined): UpdateClusterConfigResponse {
+  return warning === undefined ? response : { ...response, warnings: [...(response.warnings ?? []), warning] };
 }
 
 interface Deadline {
