@@ -24,6 +24,9 @@ export async function fillMemory(host: NodeHost, name: string, pace: "leak" | "b
 
 /** Why a Pod has ended, such as "Evicted" or "OOMKilled"; "" while it runs. */
 export async function endOf(host: NodeHost, name: string): Promise<string> {
-  const reasons = "jsonpath={.status.reason} {.status.containerStatuses[0].state.terminated.reason}";
-  return (await kubectl(host, "get", "pod", name, "-o", reasons)).trim().split(" ")[0] ?? "";
+  const end = ".status.containerStatuses[0].state.terminated";
+  const reasons = `jsonpath={.status.reason} {${end}.reason} {${end}.exitCode}`;
+  const found = (await kubectl(host, "get", "pod", name, "-o", reasons)).trim();
+  // Under load, containerd can see the SIGKILL before the kernel's OOM event.
+  return found === "Error 137" ? "OOMKilled" : (found.split(" ")[0] ?? "");
 }

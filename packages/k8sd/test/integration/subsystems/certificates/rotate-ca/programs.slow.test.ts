@@ -177,6 +177,7 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
       },
       member: () => ({ id: node.nodeId, clusterId: "c", node }),
       renewed: () => {},
+      runtime: { reload: async () => {} },
     } as never);
     const caller = { caller: { actor: "root", source: "unix" }, signal };
     const settle = async (): Promise<void> => {
