@@ -11,6 +11,7 @@ import type {
 } from "@k8sd/api-types";
 import { AppError, errorReport } from "@k8sd/lib/app-error.ts";
 import type { Exclusive } from "@k8sd/lib/exclusive.ts";
+import { isLoopback } from "@k8sd/lib/ip.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import { type FileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
@@ -297,7 +298,8 @@ function refuseForeignNames(node: LocalNode, names: readonly string[]): void {
   const own = certificateRow("kubelet").names(nodeIdentityOf(node), node.spec.role);
   const foreign = [
     ...wanted.dns.filter((name) => !own.dns.includes(name)),
-    ...wanted.ip.filter((address) => !own.ip.includes(address)),
+    // Scripts name loopback addresses, which a worker's certificate leaves out.
+    ...wanted.ip.filter((address) => !own.ip.includes(address) && !isLoopback(address)),
   ];
   if (foreign.length === 0) return;
   throw new AppError("invalid", `cannot add names to the certificate of a worker: ${foreign.join(", ")}`, {

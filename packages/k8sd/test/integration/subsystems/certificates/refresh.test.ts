@@ -160,12 +160,12 @@ describe("refresh-certs", () => {
     expect(Date.parse((await peer())?.expires ?? "") - Date.now()).toBeGreaterThan(2 * year * 1000);
   });
 
-  test("accepts the own names of a worker", async () => {
+  test("accepts the own names of a worker, and leaves out loopback addresses", async () => {
     const order = { "expiration-seconds": year, "extra-sans": ["W1", "127.0.0.1"] };
     expect((await refresh(worker, order)).json.error).toBe("");
     expect(readFacts(await readFile(join(worker.paths.pki, "kubelet.crt"), "utf8"), "kubelet")).toMatchObject({
       dns: expect.arrayContaining(["w1"]),
-      ip: expect.arrayContaining(["127.0.0.1"]),
+      ip: expect.not.arrayContaining(["127.0.0.1"]),
     });
   });
 

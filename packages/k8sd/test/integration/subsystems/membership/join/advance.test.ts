@@ -32,7 +32,7 @@ test.each([
   await one.admission.begin(member.id, signal());
   await one.admission.commit(member.id, signal());
   const connections = () => ({ datastore: async () => one.datastore });
-  const members = createMembers({ connections, now: cluster.now } as unknown as MembersDeps);
+  const members = createMembers({ connections, audit: one.audit, now: cluster.now } as unknown as MembersDeps);
   await members.advance({ action: "leave", ...(force ? { force } : {}) }, { key, source: "10.0.0.9" }, signal());
   const { state, removal } = (await one.ledger.member(member.id, signal())) ?? {};
   expect([state, removal?.force]).toEqual(["leaving", expected]);
