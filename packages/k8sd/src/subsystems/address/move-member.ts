@@ -12,7 +12,7 @@ import type { Audit } from "../../core/node-db/audit.ts";
 import { refuseTakenPeer } from "../../core/peers/mesh-members.ts";
 import type { Roster } from "../../core/peers/roster.ts";
 import { presentOf, readClusterSecrets } from "../../core/secrets/cluster-secrets.ts";
-import { refuseForeignNames } from "../certificates/claimed-names.ts";
+import { refuseForeignClaim } from "../certificates/claimed-names.ts";
 import { readServedNames } from "../certificates/publish-served-names.ts";
 import { signableRequests, workerPki } from "../certificates/worker-pki.ts";
 
@@ -54,7 +54,7 @@ export function createMoves(deps: MovesDeps) {
         deps.audit.record({ actor: `node ${member.id}`, action: "member.move", outcome, details });
       const served = await readServedNames(deps.paths, datastore, members, signal);
       try {
-        refuseForeignNames(claim, { config, members, served, contact: deps.contact });
+        await refuseForeignClaim(claim, { config, members, served, contact: deps.contact }, signal);
         refuseTakenPeer({ id: member.id, meshPeer: request["mesh-peer"] }, members);
       } catch (error) {
         audit(errorText(error));

@@ -5,10 +5,11 @@ import { firstServiceAddress } from "../../core/config/pod-ranges.ts";
 import type { ClusterConfig } from "../../core/config/types.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
 import { type ContactOf, replaceRemedy } from "../../core/mesh/contact.ts";
+import { respondsAtAddress } from "../../core/peers/responds-at-address.ts";
 import { apiServiceNames } from "../../core/pki/certificate-table.ts";
 
 type Named = Pick<MemberRecord, "id" | "name" | "role" | "addresses" | "k8sdAddress">;
-type Known = Named & Pick<MemberRecord, "state">;
+type Known = Named & Pick<MemberRecord, "state" | "publicKeyFingerprint">;
 
 /** The name and addresses for which a node wants certificates. */
 export interface NamesClaim extends Named {
@@ -25,26 +26,47 @@ export interface NamesInUse {
 }
 
 /**
- * The check before every certificate for another node: at a join, a change of address, a renewal and a signing request. One CA signs
- * for kubelets and API servers, so a certificate with a foreign name or address would impersonate its owner.
+ * `refuseForeignNames` for a join or a change of address. Nodes swap addresses, and new machines get those of machines that are gone,
+ * so a node may take over the addresses of a member that no longer responds there.
  */
-export function refuseForeignNames(claim: NamesClaim, inUse: NamesInUse): void {
-  const own = inUse.members.find(({ id, state }) => id === claim.id && state === "active");
+export async function refuseForeignClaim(claim: NamesClaim, inUse: NamesInUse, signal: AbortSignal): Promise<void> {
+  const { own, rivals } = compare(claim, inUse.members);
+  const departed: string[] = [];
+  for (const other of rivals) {
+    if (isApiServerTo(claim, other)) continue;
+    // No proof by itself, because masqueraded Pods on that member have the same source.
+    const isFromThere = namesOf(other).includes(normalizeAddress(claim.source ?? ""));
+    const replacesSilent = own === undefined && typeof (inUse.contact?.(other.id) ?? "unknown") !== "string";
+    if ((isFromThere || replacesSilent) && !(await respondsAtAddress(other, signal))) departed.push(other.id);
+  }
+  refuseForeignNames(claim, { ...inUse, members: inUse.members.filter(({ id }) => !departed.includes(id)) });
+}
+
+const isApiServerTo = (claim: Named, other: Named): boolean =>
+  claim.role === "worker" && other.role === "control-plane";
+
+/** Finds the names that are new for the node, and the members whose names it must not get. */
+function compare(claim: Named, members: readonly Known[]) {
+  const own = members.find(({ id, state }) => id === claim.id && state === "active");
   const wanted = namesOf(claim);
   const had = own === undefined ? [] : namesOf(own);
   const added = wanted.filter((name) => !had.includes(name));
-  // A second node with the name of a member is rejected elsewhere, with a better message.
-  const others = inUse.members.filter(
-    ({ id, name, state }) => id !== claim.id && name !== claim.name && state !== "removed",
-  );
-  for (const other of others) {
+  const rivals = members
+    // A second node with the name of a member is rejected elsewhere, with a better message.
+    .filter(({ id, name, state }) => id !== claim.id && name !== claim.name && state !== "removed")
+    .filter((other) => namesOf(other).some((name) => (isApiServerTo(claim, other) ? wanted : added).includes(name)));
+  return { own, wanted, added, rivals };
+}
+
+/**
+ * The check before every certificate for another node: at a join, a change of address, a renewal and a signing request. One CA signs
+ * for kubelets and API servers, so a certificate with a foreign name or address would impersonate its owner.
+ */
+export function refuseForeignNames(claim: Named, inUse: NamesInUse): void {
+  const { own, wanted, added, rivals } = compare(claim, inUse.members);
+  const [other] = rivals;
+  if (other !== undefined) {
     const contact = inUse.contact?.(other.id) ?? "unknown";
-    const theirs = namesOf(other);
-    const isApiServer = claim.role === "worker" && other.role === "control-plane";
-    // Nodes swap addresses, which the source of the request shows, and new machines get those of machines that are gone.
-    const isSuccessor =
-      theirs.includes(normalizeAddress(claim.source ?? "")) || (own === undefined && typeof contact !== "string");
-    if (!(isApiServer ? wanted : isSuccessor ? [] : added).some((name) => theirs.includes(name))) continue;
     throw new AppError("conflict", `cannot use the address of ${other.name}`, {
       field: "address",
       remedy:
@@ -57,7 +79,7 @@ export function refuseForeignNames(claim: NamesClaim, inUse: NamesInUse): void {
 
 /** A worker keeps a name that an administrator gave the API servers later, for example for a load balancer on this worker. */
 function refuseServed(
-  { id, name }: NamesClaim,
+  { id, name }: Named,
   { wanted, added }: { readonly wanted: readonly string[]; readonly added: readonly string[] },
   { config, members, served = [] }: NamesInUse,
 ): void {

@@ -33,7 +33,7 @@ import { findClosedPorts, neededPorts, type PortTarget, withOpenPorts } from "..
 import { withoutOutdated } from "../../../core/pki/without-outdated.ts";
 import { presentOf, readClusterSecrets } from "../../../core/secrets/cluster-secrets.ts";
 import { openAccess } from "../../../core/secrets/datastore-access.ts";
-import { refuseForeignNames } from "../../certificates/claimed-names.ts";
+import { refuseForeignClaim } from "../../certificates/claimed-names.ts";
 import { readServedNames } from "../../certificates/publish-served-names.ts";
 import { workerPki } from "../../certificates/worker-pki.ts";
 import type { Migration } from "../../datastore/migrate/migrate.ts";
@@ -100,7 +100,11 @@ export function createMembers(deps: MembersDeps) {
     refuseSharedAddress(claim, deps.interfaces());
     refuseTakenAddress(claim, members, deps.contact);
     const served = await readServedNames(deps.paths, datastore, members, signal);
-    refuseForeignNames({ ...claim, id: claim.nodeId }, { config, members, served, contact: deps.contact });
+    await refuseForeignClaim(
+      { ...claim, id: claim.nodeId },
+      { config, members, served, contact: deps.contact },
+      signal,
+    );
   }
 
   /** Moves the cluster to etcd for its second control plane. */

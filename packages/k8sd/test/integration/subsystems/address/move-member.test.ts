@@ -9,6 +9,7 @@ import { generateKey } from "../../../../src/core/pki/keys.ts";
 import { createMoves, type MovesDeps } from "../../../../src/subsystems/address/move-member.ts";
 import { publishServedNames } from "../../../../src/subsystems/certificates/publish-served-names.ts";
 import { keyPair } from "../../core/http/fixtures.ts";
+import { freePort } from "../membership/join/nodes.ts";
 import {
   aClaim,
   anOrder,
@@ -44,7 +45,7 @@ async function movesOf() {
 async function aWorker(name: string, address: string) {
   const key = Buffer.from(name.padEnd(32, ".")).toString("hex");
   const { secret } = await one.tokens.create(anOrder(), root, signal());
-  const at = { addresses: [address], k8sdAddress: `${address}:6400` };
+  const at = { addresses: [address], k8sdAddress: `127.0.0.1:${await freePort()}` };
   const claim = aClaim(secret, name, { nodeId: nodeIdOf(key), publicKeyFingerprint: key, ...at });
   const { member } = await one.admission.reserve(claim, signal());
   await one.admission.begin(member.id, signal());
@@ -72,12 +73,13 @@ describe("workers whose addresses have changed", () => {
     );
   });
 
-  test("can take over each other's addresses, because their calls prove them", async () => {
+  test("can take over each other's addresses, when neither responds at its old one", async () => {
     const moves = await movesOf();
     const a = await aWorker("a", "10.0.0.11");
     const b = await aWorker("b", "10.0.0.12");
+    const listener = `127.0.0.1:${await freePort()}`;
     const move = (key: string, address: string, source: string) =>
-      moves.move({ addresses: [address], "k8sd-address": `${address}:6400`, requests: {} }, { key, source }, signal());
+      moves.move({ addresses: [address], "k8sd-address": listener, requests: {} }, { key, source }, signal());
     await expect(move(a.key, "10.0.0.12", "10.0.0.99")).rejects.toMatchObject({
       message: "cannot use the address of b",
       remedy: "Choose another address for a with 'k8s set-address'.",

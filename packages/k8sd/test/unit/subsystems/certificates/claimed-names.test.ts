@@ -8,6 +8,7 @@ const node = (name: string, address: string) =>
     name,
     role: name.startsWith("n") ? "control-plane" : "worker",
     state: "active",
+    publicKeyFingerprint: name,
     addresses: [address],
     k8sdAddress: `${address}:6400`,
   }) as const;
@@ -27,16 +28,9 @@ describe("refuseForeignNames", () => {
     ["api.example.org", "10.0.0.13", "the API server uses api.example.org"],
     ["of-n2.example.org", "10.0.0.13", "the API server uses of-n2.example.org"],
     ["kubernetes.default.svc.example.local", "10.0.0.13", "the API server uses kubernetes."],
-  ])("rejects a worker %s at %s, also from that address and while control planes are silent", (name, address, text) => {
+  ])("rejects a worker %s at %s, also while control planes are silent", (name, address, text) => {
     const inUse = { config, members, served: ["of-n2.example.org"], contact: silent };
-    expect(() => refuseForeignNames({ ...node(name, address), source: address }, inUse)).toThrow(text);
-  });
-
-  test("accepts the address of another worker for a new machine only from that address, or while that worker is silent", () => {
-    const claim = { ...node("w3", "10.0.0.12"), source: "10.0.0.13" };
-    expect(() => refuseForeignNames(claim, { config, members })).toThrow("cannot use the address of w2");
-    refuseForeignNames(claim, { config, members, contact: silent });
-    refuseForeignNames({ ...claim, source: "::ffff:10.0.0.12" }, { config, members });
+    expect(() => refuseForeignNames(node(name, address), inUse)).toThrow(text);
   });
 
   test("renews for an address that another worker or a load balancer has too, but not a control plane", () => {
