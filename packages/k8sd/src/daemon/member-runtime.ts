@@ -4,6 +4,7 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import { isLoopback } from "@k8sd/lib/ip.ts";
 import type { Core } from "../core/core.ts";
 import type { Paths } from "../core/host/paths.ts";
+import type { Members } from "../core/http/limit-connections.ts";
 import type { TlsListener } from "../core/http/listeners.ts";
 import { listenTls } from "../core/http/listeners.ts";
 import { connectAs } from "../core/kube/connect-as.ts";
@@ -121,14 +122,16 @@ function createListener(
   { handler, drainTimeoutMs }: MemberParts,
 ): Pick<MemberRuntime, "open" | "reload" | "close"> {
   let listener: TlsListener | undefined;
-  const isMember = (address: string): boolean =>
-    isLoopback(address) || core.members().some(({ addresses }) => addresses.includes(address));
+  const members: Members = {
+    hasAddress: (address) => isLoopback(address) || core.members().some(({ addresses }) => addresses.includes(address)),
+    hasKey: (key) => core.roster.keys().has(key) || core.roster.workerKeys().has(key),
+  };
   return {
     async open(address) {
       if (listener !== undefined) return;
       const target = splitHostPort(address);
       if (target === undefined) throw new AppError("internal", `cannot listen on ${address}: it is not ip:port`);
-      listener = await listenTls({ ...target, ...(await readListenerCertificates(core)), isMember }, handler);
+      listener = await listenTls({ ...target, ...(await readListenerCertificates(core)), members }, handler);
       core.log.info({ address }, "Listening");
     },
     async reload() {

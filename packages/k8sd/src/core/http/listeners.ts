@@ -6,7 +6,7 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
 import { AppError, errorCode, isMissingFile } from "@k8sd/lib/app-error.ts";
-import { limitConnections } from "./limit-connections.ts";
+import { limitConnections, type Members } from "./limit-connections.ts";
 
 export interface Listener {
   /** Path of the socket, or `ip:port`. */
@@ -27,8 +27,7 @@ export interface TlsCertificates extends TlsKeyPair {
 }
 
 export interface TlsOptions extends TlsCertificates {
-  /** True for the address of a node of the cluster, whose connections other clients cannot displace. */
-  readonly isMember?: (address: string) => boolean;
+  readonly members?: Members;
   /** "" = all addresses. */
   readonly host: string;
   readonly port: number;
@@ -103,7 +102,7 @@ export async function listenUnix(
  * keys with the members', and the agent API reads roles.
  */
 export async function listenTls(options: TlsOptions, handler: RequestListener): Promise<TlsListener> {
-  const { host, port, ca, http2, isMember = () => false } = options;
+  const { host, port, ca, http2, members } = options;
   const context = ({ cert, key }: TlsKeyPair) => ({
     cert,
     key,
@@ -128,7 +127,7 @@ export async function listenTls(options: TlsOptions, handler: RequestListener): 
     handler,
   );
   if (http2 !== undefined) divertHttp2(server, http2);
-  limitConnections(server, isMember);
+  limitConnections(server, members);
   const close = closer(server);
   await listening(server, `${host}:${port}`, () => server.listen(port, ...(host === "" ? [] : [host])));
   const bound = server.address() as AddressInfo;
