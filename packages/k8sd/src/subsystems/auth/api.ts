@@ -15,7 +15,7 @@ export interface AuthApi extends Pick<Gatekeeper, "headerTokenHash" | "checkToke
   /** Succeeds for an unknown token. */
   revokeToken(token: string, signal: AbortSignal, caller: Actor): Promise<void>;
   /** @returns their number */
-  revokeAllTokens(signal: AbortSignal): Promise<number>;
+  revokeAllTokens(store: LedgerStore, signal: AbortSignal): Promise<number>;
   setCapiAuthToken(token: string, signal: AbortSignal, caller: Actor): Promise<void>;
   /** True when the ID belongs to a known member, also during its join or removal. */
   isMember(id: string): boolean;
@@ -41,7 +41,7 @@ export function createAuthApi(
       const user = await (await tokens()).revoke(token, signal);
       if (user !== undefined) audit("auth-token.revoke", caller, user);
     },
-    revokeAllTokens: async (signal) => (await tokens()).revokeAll(signal),
+    revokeAllTokens: async (store, signal) => createAuthTokens(store, await deps.seal(), deps.now).revokeAll(signal),
     checkToken: async (token, signal) => (await tokens()).check(token, signal),
 
     async setCapiAuthToken(token, signal, caller) {

@@ -40,6 +40,7 @@ export function createCertificatesApi(
       audit,
       auth,
       connections,
+      contact: core.contact,
       exclusive,
       host,
       identity,

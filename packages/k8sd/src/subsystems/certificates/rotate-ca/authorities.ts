@@ -1,19 +1,15 @@
 import type { AuthorityRotation, RotateAuthoritiesRequest } from "@k8sd/api-types";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import { revokeJoinTokens } from "../../../core/ledger/revoke-join-tokens.ts";
-import { createLedgerStore } from "../../../core/ledger/store.ts";
-import type { NodeContext } from "../../../core/node/context.ts";
-import { type Actor, recordAudit, systemActor } from "../../../core/node-db/record-audit.ts";
-import type { AuthApi } from "../../auth/api.ts";
+import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
 import { createRotationFollower, type FollowDeps } from "./follow.ts";
 import { publishAuthorities, renewStoredTokens } from "./in-kubernetes.ts";
+import { type RevocationDeps, revokeTokens } from "./revoke-tokens.ts";
 import { createAuthorityRotation, type RotationDeps } from "./rotation.ts";
 
 export interface AuthoritiesDeps
   extends Omit<FollowDeps, "rotation">,
-    Pick<RotationDeps, "sealKey">,
-    Pick<NodeContext, "audit" | "connections"> {
-  readonly auth: Pick<AuthApi, "revokeAllTokens">;
+    Pick<RotationDeps, "contact" | "sealKey">,
+    RevocationDeps {
   /** Undefined on a node without Kubernetes. */
   readonly kube: () => Promise<KubeClient> | undefined;
 }
@@ -22,14 +18,7 @@ export interface AuthoritiesDeps
 export function createAuthorities(deps: AuthoritiesDeps) {
   const rotation = createAuthorityRotation({
     ...deps,
-    revokeTokens: async (signal) => {
-      const store = createLedgerStore(await deps.connections().datastore());
-      const details = {
-        "join-tokens": (await revokeJoinTokens(store, deps.now(), signal)).length,
-        "auth-tokens": await deps.auth.revokeAllTokens(signal),
-      };
-      deps.audit.record({ actor: systemActor.actor, action: "certificates.revoke-tokens", outcome: "ok", details });
-    },
+    revokeTokens: (guard, signal) => revokeTokens(deps, guard, signal),
     inKubernetes: {
       renewTokens: async (key, signal) => {
         const kube = await deps.kube();

@@ -4,7 +4,14 @@ import type { AuthorityRotation, RotateAuthoritiesRequest, SealKeyState } from "
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
 import { createRefusedConfig } from "../../../core/ledger/refused-config.ts";
-import { createLedgerStore, type LedgerStore, type Stored, type Write } from "../../../core/ledger/store.ts";
+import {
+  createLedgerStore,
+  type Guard,
+  type LedgerStore,
+  type Stored,
+  type Write,
+} from "../../../core/ledger/store.ts";
+import type { ContactOf } from "../../../core/mesh/contact.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import { type Actor, systemActor } from "../../../core/node-db/record-audit.ts";
 import { createApiPair } from "../../../core/pki/api-certificate.ts";
@@ -24,13 +31,14 @@ import {
 import { isMoving } from "../rotate-seal-key/rotation.ts";
 import { createProgress, progressPrefix } from "./progress.ts";
 
-export interface RotationDeps extends Pick<NodeContext, "connections" | "host" | "now" | "seal"> {
+export interface RotationDeps extends Pick<NodeContext, "connections" | "host" | "member" | "now" | "seal"> {
+  readonly contact: ContactOf;
   readonly sealKey: {
     readonly state: (signal: AbortSignal) => Promise<SealKeyState | undefined>;
     readonly rotate: (caller: Actor, signal: AbortSignal) => Promise<SealKeyState>;
   };
-  /** Revokes the tokens that a copy of the old seal key reveals. */
-  readonly revokeTokens: (signal: AbortSignal) => Promise<void>;
+  /** Revokes the tokens that a copy of the old seal key reveals. Returns false when the guard failed. */
+  readonly revokeTokens: (guard: Guard, signal: AbortSignal) => Promise<boolean>;
   /** Replaces credentials in the cluster that no node has in its files. */
   readonly inKubernetes: {
     /** Has tokens signed anew that are stored in Secrets. */
@@ -108,7 +116,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
 
   /** Ends the old keys and CAs, all tokens, and the key of k8sd's API unless a node could not follow that. */
   async function endOld(store: LedgerStore, seen: Stored<RotationRecord>, next: SuppliedPki, signal: AbortSignal) {
-    await deps.revokeTokens(signal);
+    if (!(await deps.revokeTokens({ key: rotationKey, seen }, signal))) return;
     const outdated = (await progress.outdated(signal)).map(({ name }) => name);
     if (outdated.length > 0) {
       return keepOnly(store, seen, { old: next }, signal, { endsTokens: true, apiKeyKeptFor: outdated });
@@ -153,7 +161,7 @@ export function createAuthorityRotation(deps: RotationDeps) {
         await deps.inKubernetes.renewTokens(secretsNow["service-account-key"] ?? "", signal);
         await deps.inKubernetes.publishAuthorities(secretsNow, signal);
         // Again, because the datastore has accepted the old CA until now.
-        if (record.value.endsTokens) await deps.revokeTokens(signal);
+        if (record.value.endsTokens && !(await deps.revokeTokens({ key: rotationKey, seen: record }, signal))) return;
         await change({ isPublished: true });
         return;
       }
@@ -214,6 +222,13 @@ export function createAuthorityRotation(deps: RotationDeps) {
     }
   }
 
+  async function absentControlPlanes(signal: AbortSignal): Promise<readonly string[]> {
+    const members = await createLedger(await deps.connections().datastore()).members(signal);
+    return members
+      .filter(({ id, role, state }) => role === "control-plane" && state === "active" && id !== deps.member().id)
+      .flatMap(({ id, name }) => (deps.contact(id) === "answers" ? [] : [name]));
+  }
+
   async function finish(store: LedgerStore, force: boolean, signal: AbortSignal): Promise<void> {
     const current = await read(store, signal);
     if (current === undefined || current.record.value.phase === "done") return;
@@ -228,6 +243,9 @@ export function createAuthorityRotation(deps: RotationDeps) {
     // Workers get the new ones from a control plane, which they identify in another way.
     if (missing.some(({ role }) => role === "control-plane") || (missing.length > 0 && !force))
       throw refuse(`${names} does not use the new ones yet`, `Start ${names}, or remove it from the cluster.`);
+    // The last revocation of tokens would wait for its return, and end those that were created until then.
+    const absent = (await absentControlPlanes(signal)).join(", ");
+    if (absent !== "") throw refuse(`${absent} does not respond`, `Start ${absent}, or remove it from the cluster.`);
     const from = finishFrom(current);
     if (!force && (from === undefined || from > now())) {
       const time = from === undefined ? "" : ` until ${new Date(from).toISOString()}`;
@@ -236,7 +254,10 @@ export function createAuthorityRotation(deps: RotationDeps) {
         "Try again then. With --force, restart the Pods that are refused.",
       );
     }
-    if (secrets.next !== undefined) await endOld(store, record, secrets.next, signal);
+    if (secrets.next === undefined) return;
+    await endOld(store, record, secrets.next, signal);
+    // That does nothing when another control plane has changed the record meanwhile.
+    await finish(store, force, signal);
   }
 
   async function revert(store: LedgerStore, signal: AbortSignal): Promise<void> {

@@ -134,9 +134,8 @@ function started(at: Node, fate: Fate = { before: 0, seen: 0 }) {
         published.push("CAs");
       }),
     },
-    revokeTokens: mortal(async () => {
-      published.push("revoked");
-    }),
+    revokeTokens: mortal(async () => published.push("revoked") > 0),
+    contact: () => "answers",
     runtime: { reload: async () => survive(fate) },
     sealKey: {
       state: async () => ({ id: String(sealKeys), "waiting-for": [] }),
