@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
+import { bounds } from "@k8sd/api-types";
 import { errorText } from "@k8sd/lib/app-error.ts";
+import { excerpt } from "@k8sd/lib/excerpt.ts";
 import type { Logger } from "pino";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { warnAbout } from "../../core/kube/warn.ts";
@@ -19,7 +21,6 @@ type RecordedNote = NonNullable<FeatureState["notes"]>[number];
 
 /** Keeps the status readable and the record small. */
 const maxNotes = 20;
-const maxMessage = 1_000;
 
 /**
  * Stores what was observed of a feature if it differs, and creates an Event for each new note.
@@ -38,7 +39,8 @@ export async function recordState(
     return;
   }
   const { working, notes: all = [] } = observation;
-  const message = working ? observation.message : `not ready: ${observation.reason.replaceAll(/\s+/g, " ")}`;
+  const text = working ? observation.message : `not ready: ${observation.reason.replaceAll(/\s+/g, " ")}`;
+  const message = excerpt(text, bounds.text);
   const shown = all.slice(0, maxNotes);
   const rest = {
     name,
@@ -60,5 +62,5 @@ export async function recordState(
 /** Messages quote users' objects, which must not reach a terminal with control characters. */
 function recorded({ about, reason, message }: Note): RecordedNote {
   const name = `${about.kind} ${keyOf({ metadata: about.metadata ?? {} })}`;
-  return { name, reason, message: message.replaceAll(/\p{Cc}+/gu, " ").slice(0, maxMessage) };
+  return { name, reason, message: excerpt(message) };
 }

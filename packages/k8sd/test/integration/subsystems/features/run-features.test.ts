@@ -136,6 +136,16 @@ describe("the features' controller", () => {
     await during(controlPlane([], ["dns"]), undefined);
   });
 
+  test("stores a bounded line of a long message", async () => {
+    observed = { working: false, reason: `\u001b${"x".repeat(100_000)}` };
+    await configure({ dns: { enabled: true } });
+    const stop = new AbortController();
+    const running = controlPlane([dns]).reconcile(stop.signal);
+    await expect.poll(states, within).toContainEqual(["dns", expect.stringMatching(/^not ready: {2}x{4083}…$/)]);
+    stop.abort();
+    await running;
+  });
+
   test("gives kubelets of an upgraded cluster the server's address when it works", async () => {
     const change = { dns: { enabled: true }, network: { "service-cidr": "10.152.183.0/24" } };
     observed = { working: false, reason: "no image" };
