@@ -41,7 +41,8 @@ test("a restore keeps removals and revocations, and revokes join tokens", async 
   // The node has its copy before a restore asks, when the datastore may be lost.
   await vi.waitUntil(async () => {
     const { nodes, records } = await readRevoked(founder.paths);
-    return Object.keys(nodes).length === 1 && Object.keys(records).length === 2;
+    // The records are those of the Cluster API token, of ann and of cem.
+    return Object.keys(nodes).length === 1 && Object.keys(records).length === 3;
   }, 60_000);
   expect(await call<RestorePlan>(endpoints.planRestore, { path, key })).toMatchObject({
     kept: ["kept"],
