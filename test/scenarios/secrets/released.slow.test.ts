@@ -9,7 +9,15 @@ import { callDaemon, createNode, createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
 import { keyFile, restore, save } from "../backup/snapshots.ts";
 import { openNode } from "../released/open.ts";
-import { canary, createCanary, expectEncrypted, expectReadable, filesWith, secrets } from "./canary.ts";
+import {
+  allowEncryption,
+  canary,
+  createCanary,
+  expectEncrypted,
+  expectReadable,
+  filesWith,
+  secrets,
+} from "./canary.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -27,6 +35,7 @@ describe.skipIf(reason !== undefined)("the Secrets of a released cluster on SQLi
   let network: Network;
   let n1: Host;
   let plainSnapshot = "";
+  let optedOutSnapshot = "";
   const keys: string[] = [];
 
   beforeAll(async () => {
@@ -41,6 +50,9 @@ describe.skipIf(reason !== undefined)("the Secrets of a released cluster on SQLi
     await vi.waitFor(() => createCanary(n1, "canary"), soon);
     await n1.run("k8s", "snapshot", "key", "--out", keyFile, "--replace");
     plainSnapshot = await save(n1);
+    await n1.run("k8s", "set", "args.kube-apiserver+=--encryption-provider-config=-");
+    optedOutSnapshot = await save(n1);
+    await allowEncryption(n1);
   });
   afterAll(() => stack.disposeAsync());
 
@@ -79,6 +91,15 @@ describe.skipIf(reason !== undefined)("the Secrets of a released cluster on SQLi
     await expectReadable(n1, "canary");
     await expect.poll(async () => (await secrets(n1, "status")).phase ?? "done", soon).toBe("done");
     await expectNewKey(n1);
+  });
+
+  test("are readable after a restore that switches the encryption off, and after one that switches it on", async () => {
+    const encrypted = await save(n1);
+    await restore(n1, optedOutSnapshot);
+    await expectReadable(n1, "canary");
+    expect(await secrets(n1, "status")).toMatchObject({ encryption: "off", secrets: { encrypted: 0 } });
+    await restore(n1, encrypted);
+    expect(await expectEncrypted(n1, "canary")).toBe(keys.at(-1));
   });
 
   test("are readable on a new machine with a snapshot from the middle of a rotation, which ends there", async () => {

@@ -9,7 +9,10 @@ export async function readArgs(
   service: string,
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const args = parseArgs((await readEditedText(join(paths.args, service))) ?? "");
-  const expand = (value?: string): string | undefined =>
-    value?.replace(/\$SNAP_COMMON\b|\$\{SNAP_COMMON\}/g, () => paths.snapCommon);
-  return new Map([...args].map(([flag, value]) => [flag, expand(value)]));
+  return new Map([...args].map(([flag, value]) => [flag, expandArgument(paths, value)]));
+}
+
+/** The value that a service gets for one in its file. */
+export function expandArgument(paths: Pick<Paths, "snapCommon">, value: string | undefined): string | undefined {
+  return value?.replace(/\$SNAP_COMMON\b|\$\{SNAP_COMMON\}/g, () => paths.snapCommon);
 }

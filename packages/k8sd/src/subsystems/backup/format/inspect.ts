@@ -12,11 +12,18 @@ export interface SnapshotContent {
   readonly values: ReadonlyMap<string, string>;
 }
 
+interface InspectOptions {
+  readonly prefix: string;
+  /** Called for every key of the snapshot. */
+  readonly visit?: (kv: { readonly key: Uint8Array; readonly value: Uint8Array }) => void;
+  readonly signal: AbortSignal;
+}
+
 /** Verifies a whole snapshot with its key, and returns the values below a prefix. */
 export async function inspectSnapshot(
   path: string,
   unlock: Unlock,
-  { prefix, signal }: { readonly prefix: string; readonly signal: AbortSignal },
+  { prefix, visit, signal }: InspectOptions,
 ): Promise<SnapshotContent> {
   return readSnapshotFile(
     path,
@@ -32,6 +39,7 @@ export async function inspectSnapshot(
         if (record.kind === "end") totals = { keys: record.keys, leases: record.leases, hash: record.hash };
         if (record.kind !== "key") continue;
         keys += 1;
+        visit?.(record.kv);
         const { key, value } = record.kv;
         const found = wanted.equals(key.subarray(0, wanted.length));
         if (found) values.set(Buffer.from(key).toString("utf8"), Buffer.from(value).toString("utf8"));

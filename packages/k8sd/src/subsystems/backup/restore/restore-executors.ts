@@ -19,6 +19,7 @@ import { dataOf, engineOf } from "../../datastore/migrate/engines.ts";
 import type { ManagedEngine } from "../../datastore/migrate/plan.ts";
 import { type MemberServicesDeps, memberServices } from "../../recovery/member-services.ts";
 import { adoptLedgerAs, loadInto, makeEmptyDatastore, type RestoreDataDeps } from "./restore-data.ts";
+import { applyEncryption } from "./restore-encryption.ts";
 import type { RebuildSecret, RebuildStep, RestoreInput, RestoreSecret, RestoreStep } from "./restore-plan.ts";
 
 export interface RestoreExecutorsDeps extends RestoreDataDeps, MemberServicesDeps {
@@ -36,6 +37,13 @@ export function createRestoreExecutors(
 
   return {
     ...executors,
+
+    "start-services": {
+      run: async (step, context) => {
+        await applyEncryption(context.input.after.spec, services.files);
+        await executors["start-services"].run(step, context);
+      },
+    },
 
     "set-aside": {
       run: async (_step, context) => {

@@ -17,10 +17,12 @@ import { deferredRun } from "../../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../../core/operations/runner.ts";
 import type { Answer, ControlPlanePeers } from "../../../core/peers/control-planes.ts";
 import type { ManagedEngine } from "../../datastore/migrate/plan.ts";
+import { readSecretsStorage } from "../../secrets/api-server.ts";
 import { inspectSnapshot } from "../format/inspect.ts";
 import { keysFor } from "../format/key.ts";
 import { secretsToSave } from "../secrets.ts";
 import { type RevocationsCopy, readRevoked } from "./copy-revocations.ts";
+import { collectKeys, withEncryptionOf } from "./restore-encryption.ts";
 import {
   describeRestore,
   podSubnetIndexOf,
@@ -78,7 +80,12 @@ const spareBytes = 512 * 1024 * 1024;
 export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCopy, "update">) {
   const { host, runner } = deps;
 
-  async function read({ path, key }: RestoreOrder, signal: AbortSignal): Promise<SavedCluster> {
+  /** @param needed receives the keys with which the snapshot's Secrets are encrypted */
+  async function read(
+    { path, key }: RestoreOrder,
+    signal: AbortSignal,
+    needed = new Set<string>(),
+  ): Promise<SavedCluster> {
     if (!isAbsolute(path)) {
       throw new AppError("invalid", `cannot restore ${JSON.stringify(path)}: it is not an absolute path`);
     }
@@ -87,7 +94,8 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
       throw new AppError("not-found", `cannot restore ${path}: the file does not exist on this node`);
     }
     const unlock = (header: Parameters<typeof keysOf>[0]) => keysOf(header, key);
-    const saved = readSavedCluster(await inspectSnapshot(path, unlock, { prefix: "k8sd/", signal }));
+    const visit = collectKeys((await readSecretsStorage(host.paths)).prefix, needed);
+    const saved = readSavedCluster(await inspectSnapshot(path, unlock, { prefix: "k8sd/", visit, signal }));
     const freeDisk = [{ path: host.paths.snapCommon, bytes: growth * size + spareBytes }];
     const conflicts = await host.preflight.system({ freeDisk }, signal);
     if (conflicts.length > 0) throw conflictsError("restore a snapshot", conflicts);
@@ -115,7 +123,8 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
         remedy: "Restore it on a control plane, or restore the external datastore by its own means.",
       });
     }
-    const saved = await read(order, signal);
+    const needed = new Set<string>();
+    const saved = await read(order, signal, needed);
     const own = await secretsToSave(host.paths, await deps.seal());
     const known = saved.members.find((member) => member.id === id && member.state === "active");
     if (!sameCluster(saved, { ...own, clusterId }) || known?.podSubnetIndex === undefined) {
@@ -125,6 +134,7 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
         { remedy: "Run 'k8s leave --force' on this node, then restore the snapshot." },
       );
     }
+    const reading = await withEncryptionOf(saved, needed, before);
     const others = await deps.copies.others(self, signal);
     const epoch = Math.max(saved.cluster.epoch, before.epoch ?? 1, ...others.map(epochOf)) + 1;
     const backup = restoreBackup(host.paths, spec, {
@@ -145,7 +155,7 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
         const recovery = recoveryBy(spec.name, revision);
         const podSubnetIndex = member.podSubnetIndex ?? 0;
         const facts = { path: order.path, epoch, recovery, podSubnetIndex, revision };
-        const after = changeNode(alone(before), { epoch, recovery });
+        const after = changeNode(alone(reading), { epoch, recovery });
         const result: RestoreResponse = { node: spec.name, epoch, backup };
         const input = { nodeId: id, clusterId, before, after, facts, backup };
         const secret: RestoreSecret = { key: order.key, sealKey: saved.secrets.sealKey };

@@ -174,13 +174,19 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     notices.set("SettingsUnchanged", notice);
   }
 
+  /** Right after a restore, the known configuration is that of the replaced data, and may not decrypt the restored Secrets. */
+  function latestFor({ role, epoch = 1 }: LocalNode) {
+    const known = deps.config.current();
+    return role === "control-plane" && known !== undefined && known.epoch < epoch ? undefined : known;
+  }
+
   return {
     name: "apply-config",
     reconcile: async (signal) => {
       const self = deps.active();
       // Other operations change services themselves.
       if (self === undefined || deps.isBusy()) return lookMs;
-      const latest = deps.config.current();
+      const latest = latestFor(self.node);
       if (looked?.config === latest && looked !== undefined && performance.now() - looked.at < filesMs) return lookMs;
       const { node } = self;
       await keepRunning(node, signal);

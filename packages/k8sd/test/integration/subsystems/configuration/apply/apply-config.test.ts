@@ -111,8 +111,10 @@ async function aNode(
     kubeletArgs,
     started,
     domain: () => identity.read()?.node.spec.kubelet.clusterDomain,
-    configure: (change: Partial<ClusterConfig>) =>
-      config.take({ epoch: 1, revision: revision++, config: { ...base.config, ...change } }),
+    beginEpoch: (epoch: number) =>
+      identity.commit({ id: node.nodeId, clusterId: node.clusterId, node: { ...node, epoch } }, 0),
+    configure: (change: Partial<ClusterConfig>, epoch = 1) =>
+      config.take({ epoch, revision: revision++, config: { ...base.config, ...change } }),
     /** What it does to the services until it has nothing more to do. */
     settle: async () => {
       const from = host.services.calls.length;
@@ -160,6 +162,16 @@ describe("a configuration change", () => {
     worker.configure({ kubelet: { "cluster-domain": "good.local" } });
     expect(await worker.settle()).toEqual(["restart kubelet"]);
     expect(worker.notices.all()).toEqual([]);
+  });
+
+  test("from before a restore is not applied on a control plane", async () => {
+    await using cluster = await createTestCluster();
+    await using node = await aNode("control-plane", undefined, undefined, cluster.controlPlane().datastore);
+    node.configure({ kubelet: { "cluster-domain": "replaced.local" } });
+    node.beginEpoch(2);
+    expect(await node.settle()).toEqual([]);
+    node.configure({ kubelet: { "cluster-domain": "restored.local" } }, 2);
+    expect(await node.settle()).toEqual(["restart kubelet"]);
   });
 
   test("that kubelet refuses is not tried again on a control plane", async () => {
