@@ -41,7 +41,8 @@ test("kube-apiserver reloads the keys, reports them, and rewrites a thousand Sec
     patch: (_resource: unknown, ref: { namespace: string; name: string }, body: object) =>
       api.call("PATCH", pathOf(ref.namespace, ref.name), { body }),
   } as unknown as KubeClient;
-  const reasonFor = (digest: string) => whyNotLoaded(digest, { paths, kube: async () => kube }, signal);
+  const reasonFor = (digest: string) =>
+    whyNotLoaded(digest, { paths, kube: async () => kube, extraArgs: () => undefined }, signal);
   expect(await reasonFor(reading)).toBeUndefined();
 
   for (let count = 0; count < 1_000; count += 1) {

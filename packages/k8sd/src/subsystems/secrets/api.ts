@@ -1,7 +1,6 @@
 import type { ChangeSecretsRequest, SecretsStatus } from "@k8sd/api-types";
 import { AppError, errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { datastoreKind } from "../../core/components/datastore-kind.ts";
-import { encryptionArgument, hasOwnEncryption } from "../../core/components/encryption.ts";
 import type { Core } from "../../core/core.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
@@ -42,11 +41,8 @@ export function createSecretsApi(deps: SecretsDeps) {
 
   async function obstacle(): Promise<{ obstacle?: string }> {
     const { extraArgs } = deps.member().node.spec;
-    const storage = await readSecretsStorage(deps.paths);
-    const isDeleted = hasOwnEncryption(extraArgs["kube-apiserver"]);
-    const found =
-      storage.obstacle ?? (isDeleted ? `your arguments of kube-apiserver override ${encryptionArgument}` : "");
-    return found === "" ? {} : { obstacle: found };
+    const found = (await readSecretsStorage(deps.paths, extraArgs["kube-apiserver"])).obstacle;
+    return found === undefined ? {} : { obstacle: found };
   }
 
   /** Throws before anything changes, for a control plane that the change would wait for. */

@@ -44,11 +44,10 @@ export function hasReached(report: Report | undefined, digest: string, stage: St
 export const controlPlanesOf = (members: readonly MemberRecord[]): readonly MemberRecord[] =>
   members.filter(({ role, state }) => role === "control-plane" && state !== "removed");
 
-function neededStage({ phase, writer }: EncryptionKeys, isOn: boolean, controlPlanes: number): Stage {
+function neededStage({ phase }: EncryptionKeys, isOn: boolean): Stage {
   if (phase === "erase") return "erased";
-  // An only kube-apiserver can learn a key and encrypt with it in one reload.
-  const isAlone = controlPlanes === 1 && writer !== undefined;
-  return phase === "read" && (!isOn || isAlone) ? "stored" : "loaded";
+  // An only kube-apiserver also has to load the key first, because a control plane that joins encrypts with it at once.
+  return phase === "read" && !isOn ? "stored" : "loaded";
 }
 
 export async function readProgress(datastore: Datastore, keys: EncryptionKeys, signal: AbortSignal): Promise<Progress> {
@@ -65,7 +64,7 @@ export async function readProgress(datastore: Datastore, keys: EncryptionKeys, s
     member,
     report: reports.find((report) => report.nodeId === member.id && report.digest === digest),
   }));
-  const needed = neededStage(keys, isOn, nodes.length);
+  const needed = neededStage(keys, isOn);
   const waiting = nodes.flatMap(({ member: { name: node, state }, report }) => {
     if (report?.reason !== undefined) return [{ node, reason: report.reason }];
     if (hasReached(report, digest, needed)) return [];

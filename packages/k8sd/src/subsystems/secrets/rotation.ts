@@ -15,11 +15,11 @@ import {
   withNewKey,
 } from "../../core/secrets/encryption-keys.ts";
 import { type KeyRecord, sealRecordKey } from "../../core/secrets/saved-keys.ts";
-import { type ApiServerPaths, readSecretsStorage, whyNotLoaded } from "./api-server.ts";
+import { type ApiServerDeps, type ApiServerPaths, readSecretsStorage, whyNotLoaded } from "./api-server.ts";
 import { hasReached, type Progress, type Report, readProgress, reportKey, type Stage } from "./progress.ts";
 import { rewriteSecrets } from "./stored-secrets.ts";
 
-export interface RotationDeps extends EncryptionFileDeps {
+export interface RotationDeps extends EncryptionFileDeps, Pick<ApiServerDeps, "extraArgs"> {
   readonly nodeId: string;
   readonly paths: ApiServerPaths;
   readonly datastore: () => Promise<Datastore>;
@@ -128,7 +128,7 @@ export function createRotation(deps: RotationDeps): (signal: AbortSignal) => Pro
   /** During a change of the seal key, a control plane could still seal the new key with the former one. */
   async function mayRotate(store: LedgerStore, signal: AbortSignal): Promise<boolean> {
     const { coming, leaving } = (await store.read<KeyRecord>(sealRecordKey, signal))?.value ?? {};
-    return (coming ?? leaving ?? (await readSecretsStorage(deps.paths)).obstacle) === undefined;
+    return (coming ?? leaving ?? (await readSecretsStorage(deps.paths, deps.extraArgs())).obstacle) === undefined;
   }
 
   return async (signal) => {
@@ -138,6 +138,8 @@ export function createRotation(deps: RotationDeps): (signal: AbortSignal) => Pro
     const { phase, newest, sealKey } = seen.value;
     const id = `${newest.name} ${phase}`;
     const delayMs = phase === "rewrite" ? deps.graceMs : 0;
+    // A release without encryption drops this setting when it changes the configuration after a rollback.
+    if (current.id !== id && phase !== "read") await switchEncryptionOn(store, signal);
     if (current.id !== id) current = { id, notBefore: performance.now() + delayMs, failures: 0 };
     if (phase !== "done") return advance(seen, signal);
     const seal = await deps.seal();

@@ -24,7 +24,19 @@ export function createSecrets(core: Core): Subsystem {
     memberControllers: ({ node: { nodeId, clusterId }, hasApiServer, datastore, kube }) => {
       if (!hasApiServer) return [];
       const erase = createErase(core);
-      const follow = createRotation({ nodeId, clusterId, paths, seal, now, datastore, kube, erase, graceMs });
+      const extraArgs = () => core.self().spec.extraArgs["kube-apiserver"];
+      const follow = createRotation({
+        nodeId,
+        clusterId,
+        paths,
+        seal,
+        now,
+        datastore,
+        kube,
+        extraArgs,
+        erase,
+        graceMs,
+      });
       return [followEncryptionKeys({ datastore, follow })];
     },
   };

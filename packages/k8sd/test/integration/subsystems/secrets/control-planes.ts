@@ -72,6 +72,7 @@ export function createControlPlanes(datastore: Datastore, folder: string) {
       },
     } as unknown as KubeClient;
     const common = { paths, seal: async () => shared.seal, now: Date.now };
+    const extraArgs: Record<string, string | null> = {};
     const start = () =>
       createRotation({
         ...common,
@@ -79,6 +80,7 @@ export function createControlPlanes(datastore: Datastore, folder: string) {
         clusterId: "cluster",
         datastore: async () => mortal,
         kube: async () => kube,
+        extraArgs: () => extraArgs,
         erase: async () => {
           expect(await stored()).not.toContain("plain");
           node.erased += 1;
@@ -98,6 +100,7 @@ export function createControlPlanes(datastore: Datastore, folder: string) {
       name,
       paths,
       api,
+      extraArgs,
       write,
       erased: 0,
       restart: () => {

@@ -24,8 +24,7 @@ afterAll(() => stack.disposeAsync());
 
 const everything = { from: "/", end: "l" };
 
-/** Three control planes with a Secret in plain text. */
-async function plainCluster() {
+async function emptyCluster() {
   await datastore.txn({ success: [{ op: "delete", range: everything }] });
   const cluster = createControlPlanes(datastore, join(folder, randomUUID()));
   await cluster.store.write(
@@ -35,6 +34,12 @@ async function plainCluster() {
     ],
     signal(),
   );
+  return cluster;
+}
+
+/** Three control planes with a Secret in plain text. */
+async function plainCluster() {
+  const cluster = await emptyCluster();
   const all = [await cluster.add("n1"), await cluster.add("n2"), await cluster.add("n3")] as const;
   const [n1, n2, n3] = all;
   await n1.write("old");
@@ -147,6 +152,31 @@ describe("k8s secrets rotate", () => {
     expect(await expectOneKey(cluster, [n2, n3])).toBe(key?.name);
   });
 
+  test("keeps every Secret readable on an only control plane when another one joins", async () => {
+    const cluster = await emptyCluster();
+    const n1 = await cluster.add("n1");
+    await change(n1, "enable");
+    await cluster.run([n1]);
+    await change(n1, "rotate");
+    for (let pass = 0; pass < 3; pass += 1) await n1.follow();
+    const n2 = await cluster.add("n2");
+    await cluster.run([n2, n1]);
+    await expectOneKey(cluster, [n1, n2]);
+  });
+
+  test("names an argument that deletes k8sd's, and ends without it", async () => {
+    const { cluster, all, n1 } = await encryptedCluster();
+    await change(n1, "rotate");
+    n1.extraArgs["--encryption-provider-config"] = null;
+    await writeFile(join(n1.paths.args, "kube-apiserver"), "--v=2\n");
+    await n1.follow();
+    const reason = "your arguments of kube-apiserver override --encryption-provider-config";
+    expect((await n1.api.status(signal()))["waiting-for"]).toContainEqual({ node: "n1", reason });
+    delete n1.extraArgs["--encryption-provider-config"];
+    await cluster.run(all);
+    await expectOneKey(cluster, all);
+  });
+
   test("keeps the old key and names the reason while a Secret cannot be written", async () => {
     const { cluster, all, n1 } = await encryptedCluster();
     cluster.shared.denied = "old";
@@ -185,6 +215,15 @@ describe("the keys of Secrets", () => {
     await expect(n1.follow()).rejects.toThrow("the datastore does not contain this cluster");
     expect((await datastore.range(everything)).count).toBe(0);
     expect(await readFile(n1.paths.encryptionConfig, "utf8")).toContain(name);
+  });
+
+  test("are switched on again after an earlier release has dropped the setting", async () => {
+    const { cluster, n1 } = await encryptedCluster();
+    await cluster.store.write([{ key: configKey, value: emptyClusterConfig() }], signal());
+    n1.restart();
+    await n1.follow();
+    const config = await cluster.store.read(configKey, signal());
+    expect(config?.value).toMatchObject({ apiserver: { "encrypt-secrets": true } });
   });
 
   test("are written again when their file is damaged", async () => {
