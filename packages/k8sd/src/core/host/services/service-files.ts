@@ -57,7 +57,23 @@ const written = z
   .transform(
     (record): Written => (Array.isArray(record) ? Object.fromEntries(record.map((name) => [name, null])) : record),
   );
-const appliedSchema = z.object({ args: written, env: written, files: written.default({}) });
+const appliedSchema = z
+  .object({ args: written, lasting: written.default({}), env: written, files: written.default({}) })
+  .transform(({ args, lasting, env, files }): Applied => ({ args: { ...args, ...lasting }, env, files }));
+
+/**
+ * Flags without which stored data is unreadable are recorded in a field that earlier releases do not know. After a rollback, such a
+ * release takes them for the user's and keeps them.
+ */
+function storedForm(applied: Applied): object {
+  const lasting = Object.entries(applied.args).filter(([name]) => name.startsWith("--encryption-provider-config"));
+  if (lasting.length === 0) return applied;
+  const args = without(
+    applied.args,
+    lasting.map(([name]) => name),
+  );
+  return { ...applied, args, lasting: Object.fromEntries(lasting) };
+}
 
 /** Whether to keep the user's changes to k8sd's settings. Settings that the user added always stay. */
 export type Edits = "keep" | "replace";
@@ -103,7 +119,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
   }
 
   const writeApplied = (name: string, applied: Applied): Promise<void> =>
-    writeFileAtomic({ path: appliedPath(name), content: JSON.stringify(applied), mode: 0o600 });
+    writeFileAtomic({ path: appliedPath(name), content: JSON.stringify(storedForm(applied)), mode: 0o600 });
 
   /**
    * Returns the digests that earlier versions did not record. They wrote the record last, so the user has changed every file that is
@@ -210,7 +226,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
         });
       }
       for (const file of changes) await writeFileAtomic(file);
-      if (changes.length > 0 || JSON.stringify(applied) !== JSON.stringify(next)) await writeApplied(spec.name, next);
+      if (changes.length > 0 || !isDeepStrictEqual(applied, next)) await writeApplied(spec.name, next);
       return changes.length > 0 ? "changed" : "unchanged";
     },
 

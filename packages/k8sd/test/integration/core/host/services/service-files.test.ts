@@ -32,6 +32,26 @@ const service = (over: Partial<ServiceSpec> = {}): ServiceSpec => ({
 });
 const argsText = (): Promise<string> => readFile(at("args/kubelet"), "utf8");
 
+test("the encryption of Secrets stays after a rollback to a release that does not set it", async () => {
+  const flag = "--encryption-provider-config";
+  const encrypting = service({ args: { "--a": "1", "--new": "1", [flag]: "/keys.yaml" } });
+  await files.apply(encrypting, "keep");
+  await files.apply(service(), "keep");
+  expect(await argsText()).not.toContain(flag);
+
+  await files.apply(encrypting, "keep");
+  // Earlier releases read only these fields.
+  const { args, env, files: others } = JSON.parse(await readFile(at("applied/kubelet.json"), "utf8"));
+  await writeFile(at("applied/kubelet.json"), JSON.stringify({ args, env, files: others }));
+  await files.apply(service(), "keep");
+  expect(await argsText()).toContain(flag);
+  expect(await argsText()).not.toContain("--new");
+
+  await files.apply(encrypting, "keep");
+  await files.apply(service(), "keep");
+  expect(await argsText()).not.toContain(flag);
+});
+
 describe("the user's changes", () => {
   test("stay and are reported, while other settings are updated", async () => {
     await files.apply(service(), "keep");
