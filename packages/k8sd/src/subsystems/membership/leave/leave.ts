@@ -1,5 +1,6 @@
 import { type LeaveResponse, leaveResponse } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { datastoreKind } from "../../../core/components/datastore-kind.ts";
 import { refuseLastControlPlane } from "../../../core/ledger/last-control-plane.ts";
 import type { Original } from "../../../core/node/context.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
@@ -45,7 +46,8 @@ export function createLeave(deps: LeaveStarterDeps) {
     const votes = spec.role === "control-plane" && spec.datastore.engine === "etcd";
     const etcd = { spec, member: spec, others: addresses };
     if (!force) {
-      refuseLastControlPlane({ ...spec, id: nodeId, state: "active" }, others, "leave with");
+      const leavesSecrets = spec.encryptsSecrets === true && datastoreKind(spec.datastore) === "external";
+      refuseLastControlPlane({ ...spec, id: nodeId, state: "active" }, others, "leave with", leavesSecrets);
       if (votes) await checkQuorumWithout(etcd, AbortSignal.timeout(quorumCheckMs));
       return start({ name: spec.name, cluster: "asks" }, requestId, timeoutMs);
     }

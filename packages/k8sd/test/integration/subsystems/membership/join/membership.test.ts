@@ -1,24 +1,9 @@
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
-import { createEtcdClient } from "@k8sd/datastore/client/client.ts";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { expect, test } from "vitest";
-import { pkiFiles } from "../../../../../src/core/components/certificates.ts";
 import { clusterKey, memberKey, nameKey, type StoredMember } from "../../../../../src/core/ledger/records.ts";
 import { type JoinTokenRecord, tokenKey } from "../../../../../src/core/ledger/token-rules.ts";
+import { datastoreOf } from "./datastore-of.ts";
 import { bootstrap, createNode, joinCluster, membersOf, type TestNode, token } from "./nodes.ts";
-
-/** The founder's datastore, which the test replaces with older data. */
-async function datastoreOf({ paths }: TestNode): Promise<Datastore> {
-  const read = (path: string) => readFile(path, "utf8");
-  const args = await read(join(paths.args, "k8s-datastore"));
-  const port = /--listen-client-urls=\S*?:(\d+)/.exec(args)?.[1];
-  const [ca, cert, key] = await Promise.all(
-    [pkiFiles(paths).etcdCa.crt, paths.datastoreClientCert, paths.datastoreClientKey].map(read),
-  );
-  const tls = { ca: ca ?? "", cert: cert ?? "", key: key ?? "" };
-  return createEtcdClient({ endpoints: [`https://127.0.0.1:${port}`], tls });
-}
 
 async function change<T>(datastore: Datastore, key: string, to: (value: T) => T | undefined): Promise<void> {
   const { kvs } = await datastore.range({ key });
