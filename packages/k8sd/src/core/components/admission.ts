@@ -1,6 +1,14 @@
 import type { NodeSpec } from "./component.ts";
 
 const flag = "--enable-admission-plugins";
+const usualPlugins = "NodeRestriction";
+
+/** The flags that list admission plugins, with their values before the user's arguments and the `security` keys. */
+export const pluginLists: ReadonlyMap<string, string> = new Map([
+  [flag, usualPlugins],
+  ["--disable-admission-plugins", ""],
+]);
+
 const denyExternalIps = "DenyServiceExternalIPs";
 
 /**
@@ -9,7 +17,7 @@ const denyExternalIps = "DenyServiceExternalIPs";
  */
 export function withAdmissionPlugins(node: NodeSpec): NodeSpec {
   const theirs = node.extraArgs["kube-apiserver"] ?? {};
-  const { [flag]: enabled = "NodeRestriction", "--disable-admission-plugins": disabled } = theirs;
+  const { [flag]: enabled = usualPlugins, "--disable-admission-plugins": disabled } = theirs;
   if (enabled === null) return node;
   const plugins = enabled.split(",").filter((name) => name !== "");
   // kube-apiserver does not start with a plugin in both lists.

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { pluginLists } from "../../core/components/admission.ts";
 import { allComponents } from "../../core/components/all-components.ts";
 import type { NodeSpec, SecuritySpec } from "../../core/components/component.ts";
 import type { Subject } from "./check.ts";
@@ -11,6 +12,8 @@ export interface FlagChange {
   readonly value?: string;
   /** Changes a list, and keeps its other items. */
   readonly edit?: (list: readonly string[]) => readonly string[];
+  /** The one item that `edit` adds or removes. */
+  readonly item?: { readonly name: string; readonly sign: "+" | "-" };
   /** The `security` key that makes this change. */
   readonly key?: keyof SecuritySpec;
 }
@@ -39,14 +42,20 @@ export function fixFlags(subject: Subject, changes: readonly FlagChange[]): read
     }
     const needsKey = key !== undefined && spec.security[key] !== hardened[key];
     if (needsKey) options.add(`security.${key}=${hardened[key]}`);
+    // Several checks change these lists, so a command with a whole list would undo the fixes of the others.
+    const plugin = pluginLists.has(flag) ? change.item : undefined;
     if (isLocal(subject, flag)) {
-      commands.push(editArguments(subject, flag, wantedValue(subject, change)));
+      const scripts = plugin ? pluginScripts(flag, plugin) : flagScripts(flag, wantedValue(subject, change));
+      commands.push(editArguments(subject, scripts));
       continue;
     }
     const ofCluster = spec.extraArgs[name]?.[flag];
-    // The plugin of a `security` key must not become part of the user's list.
-    const written =
-      ofCluster ?? argumentsOf(name, { ...spec, security: { ...hardened, "deny-external-ips": false } })[flag];
+    if (plugin !== undefined) {
+      // The plugin of a `security` key must not become part of the user's list.
+      if (!needsKey || ofCluster === null) options.add(`args.${name}+=${flag}${plugin.sign}=${plugin.name}`);
+      continue;
+    }
+    const written = ofCluster ?? argumentsOf(name, { ...spec, security: hardened })[flag];
     const value = edit === undefined ? wantedValue(subject, change) : edit(splitList(written)).join(",");
     const isReverted = ofCluster !== undefined && (edit === undefined || ofCluster === null || value === "");
     if (isReverted) options.add(`args.${name}-=${flag}`);
@@ -72,9 +81,21 @@ function isLocal({ spec, name, settings, ownArgs }: Subject, flag: string): bool
 }
 
 /** Removes the flag in every form that the file allows, also from a line with other flags, and appends the new value. */
-function editArguments({ spec, name }: Subject, flag: string, value: string | undefined): string {
-  const remove = `s/${flag.replace(/(?<=\w)-/g, "[-_]")}([= ]+[^- ][^ ]*|=)?( |$)//g`;
-  const scripts = [remove, ...(value === undefined ? [] : [`$a${flag}=${value}`])];
+function flagScripts(flag: string, value: string | undefined): readonly string[] {
+  const remove = `s/${patternOf(flag)}([= ]+[^- ][^ ]*|=)?( |$)//g`;
+  return [remove, ...(value === undefined ? [] : [`$a${flag}=${value}`])];
+}
+
+/** kube-apiserver joins the lists of several lines. */
+function pluginScripts(flag: string, { name, sign }: NonNullable<FlagChange["item"]>): readonly string[] {
+  if (sign === "+") return [`$a${flag}=${name}`];
+  const pattern = patternOf(flag);
+  return [`/${pattern}/{s/,${name}\\b|\\b${name},//g;s/${pattern}[= ]+\\W?${name}\\W?( |$)//g}`];
+}
+
+const patternOf = (flag: string): string => flag.replace(/(?<=\w)-/g, "[-_]");
+
+function editArguments({ spec, name }: Subject, scripts: readonly string[]): string {
   return `sudo sed -i -E ${scripts.map((script) => `-e ${quoted(script)}`).join(" ")} ${quoted(join(spec.paths.args, name))}`;
 }
 

@@ -40,12 +40,17 @@ export function isUnset(flag: string): Rule {
 }
 
 export function lists(flag: string, item: string): Rule {
-  return { flag, edit: (list) => [...list, item], holds: (settings) => listOf(settings, flag).includes(item) };
+  return {
+    flag,
+    item: { name: item, sign: "+" },
+    edit: (list) => [...list, item],
+    holds: (settings) => listOf(settings, flag).includes(item),
+  };
 }
 
 export function omits(flag: string, item: string): Rule {
   const edit = (list: readonly string[]): readonly string[] => list.filter((each) => each !== item);
-  return { flag, edit, holds: (settings) => !listOf(settings, flag).includes(item) };
+  return { flag, item: { name: item, sign: "-" }, edit, holds: (settings) => !listOf(settings, flag).includes(item) };
 }
 
 /** For a number or a duration. */

@@ -52,9 +52,14 @@ export function parseArgs(text: string): ReadonlyMap<string, string | undefined>
   return args;
 }
 
+/** All arguments in their order, also those of a flag with several lines. */
+export function listArgs(text: string): readonly { readonly key: string; readonly value: string | undefined }[] {
+  return splitLines(text).flatMap((line) => parseArgLine(line) ?? []);
+}
+
 /** The flags that have several lines. */
 export function repeatedArgs(text: string): readonly string[] {
-  const keys = splitLines(text).flatMap((line) => parseArgLine(line)?.key ?? []);
+  const keys = listArgs(text).map(({ key }) => key);
   return keys.filter((key, index) => keys.indexOf(key) < index);
 }
 

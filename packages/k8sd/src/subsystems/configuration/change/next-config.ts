@@ -1,5 +1,6 @@
 import type { ArgumentEdit } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { pluginLists } from "../../../core/components/admission.ts";
 import { encryptionArgument, hasOwnEncryption } from "../../../core/components/encryption.ts";
 import {
   annotated,
@@ -82,7 +83,11 @@ function givenIn({ component, action, arguments: text }: ArgumentEdit): readonly
 }
 
 function withEdit(config: ClusterConfig, edit: ArgumentEdit): ClusterConfig {
-  const [old, given] = [argumentsOf(config, edit.component), givenIn(edit)];
+  let [old, given] = [argumentsOf(config, edit.component), givenIn(edit)];
+  if (edit.component === "kube-apiserver" && edit.action === "add") {
+    old = given.filter(changesPlugins).reduce(withPlugins, old);
+    given = given.filter((argument) => !changesPlugins(argument));
+  }
   // A replaced argument keeps its place, so that repeating a command changes nothing.
   const replaced = old.flatMap((known) => {
     const values = given.filter(({ name }) => name === known.name);
@@ -91,6 +96,21 @@ function withEdit(config: ClusterConfig, edit: ArgumentEdit): ClusterConfig {
   const next = edit.action === "add" ? [...new Set([...replaced, ...given])] : without(old, given);
   const annotations = { [argumentsPrefix + edit.component]: textOf(next) || "-" };
   return mergeClusterConfig(config, { ...emptyClusterConfig(), annotations });
+}
+
+const changesPlugins = ({ name }: WrittenArgument): boolean => /[+-]$/.test(name) && pluginLists.has(name.slice(0, -1));
+
+/** `--flag+=A` and `--flag-=A` change single plugins, so that two such commands do not undo each other. */
+function withPlugins(all: readonly WrittenArgument[], change: WrittenArgument): readonly WrittenArgument[] {
+  const name = change.name.slice(0, -1);
+  const itemsOf = (list?: string | null): readonly string[] => list?.match(/[^\s,]+/g) ?? [];
+  const known = all.findLast((argument) => argument.name === name);
+  const [old, given] = [itemsOf(known?.value ?? pluginLists.get(name)), itemsOf(change.value)];
+  const items = change.name.endsWith("+") ? [...old, ...given] : old.filter((item) => !given.includes(item));
+  const value = [...new Set(items)].join(",");
+  if (value === known?.value) return all;
+  const others = all.filter((argument) => argument.name !== name);
+  return value === pluginLists.get(name) ? others : [...others, { name, value, text: `${name}=${value}` }];
 }
 
 function absentArguments(config: ClusterConfig, edit: ArgumentEdit): readonly string[] {

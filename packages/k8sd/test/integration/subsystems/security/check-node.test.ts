@@ -6,13 +6,18 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { enabledComponents } from "../../../../src/core/components/all-components.ts";
 import { authorizationConfig } from "../../../../src/core/components/authorization.ts";
 import type { NodeSpec } from "../../../../src/core/components/component.ts";
-import { formatArg, parseArgs } from "../../../../src/core/host/services/args-file.ts";
+import { clusterArguments } from "../../../../src/core/config/arguments.ts";
+import { formatArg, listArgs } from "../../../../src/core/host/services/args-file.ts";
+import { nextConfig } from "../../../../src/subsystems/configuration/change/next-config.ts";
 import { checkNode } from "../../../../src/subsystems/security/check-node.ts";
 import { readSettings } from "../../../../src/subsystems/security/read-settings.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 import { type TemporaryNode, temporaryNode } from "../../core/components/support.ts";
 
-const { security } = aBootstrapInput({ kubernetes: true }).spec;
+const {
+  config: newConfig,
+  spec: { security },
+} = aBootstrapInput({ kubernetes: true });
 const etcd: NodeSpec["datastore"] = {
   engine: "etcd",
   endpoints: ["https://127.0.0.1:2379"],
@@ -47,7 +52,7 @@ async function install(over: Partial<NodeSpec> = {}): Promise<void> {
 /** Checks components that were started from their present files. */
 async function check(options: { own?: NodeSpec["extraArgs"]; env?: string[]; down?: string } = {}) {
   const components = enabledComponents(spec).map(async ({ name }) => {
-    const argv = [...parseArgs(await readFile(argumentFile(name), "utf8"))].map(([flag, value]) =>
+    const argv = listArgs(await readFile(argumentFile(name), "utf8")).map(({ key: flag, value }) =>
       value === undefined ? flag : `${flag}=${value}`,
     );
     const settings = name === options.down ? undefined : await readSettings(name, argv, options.env ?? []);
@@ -143,8 +148,8 @@ describe("a fix", () => {
     await install({ extraArgs: { "kube-apiserver": apiServer, "kube-scheduler": { "--bind-address": "0.0.0.0" } } });
     expect((await check()).scored).toMatchObject({
       "1.2.6": ["sudo k8s set args.kube-apiserver-=--authorization-mode"],
-      "1.2.12": ["sudo k8s set args.kube-apiserver+=--disable-admission-plugins=LimitRanger"],
-      "1.2.14": ["sudo k8s set args.kube-apiserver+=--enable-admission-plugins=PodNodeSelector,NodeRestriction"],
+      "1.2.12": ["sudo k8s set args.kube-apiserver+=--disable-admission-plugins-=ServiceAccount"],
+      "1.2.14": ["sudo k8s set args.kube-apiserver+=--enable-admission-plugins+=NodeRestriction"],
       "1.2.15": ["sudo k8s set args.kube-apiserver-=--profiling"],
       "1.4.2": ["sudo k8s set security.profile=cis args.kube-scheduler-=--bind-address"],
     });
@@ -174,10 +179,48 @@ describe("a fix", () => {
   test("never enables EventRateLimit without its limits", async () => {
     await install();
     expect((await check()).fixes["1.2.9"]?.join()).toMatch(
-      /plugins=NodeRestriction,EventRateLimit .*--admission-control-config-file=\S+event-rate-limit.yaml$/,
+      /plugins\+=EventRateLimit .*--admission-control-config-file=\S+event-rate-limit.yaml$/,
     );
     await install({ extraArgs: { "kube-apiserver": { "--admission-control-config-file": "/etc/mine.yaml" } } });
     expect((await check()).fixes["1.2.9"]?.[0]).toMatch(/^sudoedit \/etc\/mine.yaml/);
+  });
+});
+
+describe.each(["listed", "reverse"])("the fixes for admission plugins, in %s order,", (order) => {
+  const ids = ["1.2.9", "1.2.10", "1.2.11", "1.2.12", "1.2.13", "1.2.14"];
+  const lists = `--enable-admission-plugins="AlwaysAdmit,PodNodeSelector" --disable-admission-plugins=ServiceAccount,NamespaceLifecycle`;
+
+  async function commands(): Promise<readonly string[]> {
+    const { fixes } = await check();
+    expect(Object.keys(fixes)).toEqual(expect.arrayContaining(ids));
+    return (order === "listed" ? ids : ids.toReversed()).flatMap((id) => fixes[id] ?? []);
+  }
+
+  async function expectFixed(): Promise<void> {
+    const { statuses } = await check();
+    expect(ids.filter((id) => statuses[id] !== "pass")).toEqual([]);
+    expect(await readFile(argumentFile("kube-apiserver"), "utf8")).toMatch(/plugins="PodNodeSelector[,"]/);
+  }
+
+  test("add up in the cluster's configuration", async () => {
+    let config = newConfig;
+    const set = async (text: string): Promise<void> => {
+      const edits = [{ component: "kube-apiserver", action: "add", arguments: text }] as const;
+      config = nextConfig(config, { change: config, edits }).config;
+      await install({ extraArgs: { "kube-apiserver": clusterArguments(config)["kube-apiserver"] ?? {} } });
+    };
+    await set(lists);
+    for (const command of await commands()) await set(command.replaceAll(/^sudo k8s set |args\.[\w-]+\+=/g, ""));
+    await expectFixed();
+  });
+
+  test("add up in the argument file", async () => {
+    await install();
+    const limits = `--admission-control-config-file=${join(spec.paths.configurations, "event-rate-limit.yaml")}`;
+    await appendFile(argumentFile("kube-apiserver"), `${lists.replace(" ", "\n")}\n${limits}\n`);
+    await run([`sed -i /NodeRestriction/d ${argumentFile("kube-apiserver")}`]);
+    await run(await commands());
+    await expectFixed();
   });
 });
 
