@@ -74,7 +74,7 @@ describe.skipIf(reason !== undefined)("users", () => {
     const asAnn = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "env", `HOME=${home}`];
     expect(await follow("kubectl and helm without root", asAnn)).toContain("No resources found in shop");
     expect(await shell("k8s kubectl get secrets -n kube-system || :", asAnn)).toContain('User "ann" cannot list');
-    await shell("chown root .kube; chmod 750 .kube");
+    await shell("chown root:root .kube; chmod 750 .kube");
     expect(await shell("k8s kubectl get pods || :", asAnn)).toContain(`make ${home}/.kube and its file config yours`);
   });
 
@@ -137,6 +137,10 @@ describe.skipIf(reason !== undefined)("users", () => {
     ];
     await shell(`printf -- '--oidc-%s\\n' ${own.join(" ")} >> /var/snap/k8s/common/args/kube-apiserver`);
     await host.run("systemctl", "restart", "k8s-kube-apiserver");
+    await expect.poll(() => whoami("oidc.conf", "bea"), patiently).toBe("own:bea system:authenticated");
+    // The run-service of an earlier release would pass this line on after a rollback.
+    const args = () => host.readFile("/var/snap/k8s/common/args/kube-apiserver");
+    await expect.poll(args, patiently).not.toContain("--authentication-config");
     await expect.poll(() => whoami("oidc.conf", "bea"), patiently).toBe("own:bea system:authenticated");
     const { stderr } = await k8s(host, ["set", `oidc.issuer=${issuer}`]);
     expect(stderr).toContain("The oidc keys have no effect on n1");

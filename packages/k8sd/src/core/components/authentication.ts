@@ -1,15 +1,28 @@
 import type { TextFileSpec } from "@k8sd/lib/write-file.ts";
 import { stringify } from "yaml";
+import { normalizeCaBundle } from "../pki/ca-bundle.ts";
+import type { ExtraArguments } from "./arguments.ts";
 import type { NodeSpec, OidcSpec } from "./component.ts";
 
 export const serviceAccountIssuer = "https://kubernetes.default.svc";
+export const issuerArgument = "--service-account-issuer";
+
+/**
+ * True when the user's arguments give service accounts this issuer. kube-apiserver does not start with a provider of that name.
+ * Several lines of the argument file arrive separated by commas.
+ */
+export function issuesServiceAccounts(issuer: string, args: ExtraArguments = {}): boolean {
+  return issuer !== "" && `,${args[issuerArgument] ?? ""},`.includes(`,${issuer},`);
+}
 
 /** kube-apiserver's authentication configuration. It also exists without a provider, so that adding one needs no restart. */
-export function authenticationConfig({ paths, oidc }: NodeSpec): TextFileSpec {
+export function authenticationConfig({ paths, oidc, extraArgs }: NodeSpec): TextFileSpec {
+  // The validation of the cluster's configuration does not see the arguments of single nodes.
+  const isUsable = oidc !== undefined && !issuesServiceAccounts(oidc.issuer, extraArgs["kube-apiserver"]);
   const config = {
     apiVersion: "apiserver.config.k8s.io/v1",
     kind: "AuthenticationConfiguration",
-    jwt: oidc === undefined ? [] : [authenticator(oidc)],
+    jwt: isUsable ? [authenticator(oidc)] : [],
   };
   // Kubernetes reads YAML 1.1, in which values such as `yes` need quotes.
   return {
@@ -22,8 +35,9 @@ export function authenticationConfig({ paths, oidc }: NodeSpec): TextFileSpec {
 function authenticator(oidc: OidcSpec): object {
   const mapping = (claim: string, prefix: string): object => ({ claim, prefix: prefix === "-" ? "" : prefix });
   const message = "names that start with system: are reserved for Kubernetes";
+  const certificateAuthority = normalizeCaBundle(oidc.ca) || undefined;
   return {
-    issuer: { url: oidc.issuer, audiences: [oidc["client-id"]], certificateAuthority: oidc.ca || undefined },
+    issuer: { url: oidc.issuer, audiences: [oidc["client-id"]], certificateAuthority },
     claimValidationRules: oidc["required-claims"].map(splitClaim),
     claimMappings: {
       username: mapping(oidc["username-claim"], oidc["username-prefix"]),
@@ -45,7 +59,7 @@ export function splitClaim(text: string): { readonly claim: string; readonly req
 
 /**
  * kube-apiserver does not start with both a file and `--oidc-` arguments, so a user's own arguments replace the file.
- * `run-service` does the same for arguments that were added by hand.
+ * `run-service` does the same for a start before k8sd has seen an edit.
  */
 export function authenticationArguments({ paths, extraArgs }: NodeSpec): Readonly<Record<string, string | undefined>> {
   const has = (start: string): boolean =>

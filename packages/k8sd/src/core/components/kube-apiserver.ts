@@ -12,7 +12,7 @@ import { cipherSuites, pkiFiles, replacementMarks } from "./certificates.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
 import { encryptionSettings } from "./encryption.ts";
 import { healthy } from "./probe.ts";
-import { componentService, effectiveArgument } from "./service.ts";
+import { componentService, effectiveArgument, withManualArgs } from "./service.ts";
 
 /**
  * kube-apiserver lists the whole datastore before it is ready. This takes 2 to 5 s, and ten times that on a busy small
@@ -162,7 +162,7 @@ export async function isApiServerReady(node: NodeSpec, address: string, signal: 
 export const kubeApiserver: ComponentSpec = {
   name: "kube-apiserver",
   wanted: (node) => node.role === "control-plane",
-  render,
+  render: withManualArgs(render),
   async ready(node, signal) {
     await poll((abort) => isApiServerReady(node, node.loopback, abort), {
       what: "see kube-apiserver ready",

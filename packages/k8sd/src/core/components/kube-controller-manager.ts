@@ -2,7 +2,7 @@ import { pkiFiles, replacementMarks } from "./certificates.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
 import { volumePluginDir } from "./kubelet-config.ts";
 import { whenHealthy } from "./probe.ts";
-import { componentService } from "./service.ts";
+import { componentService, withManualArgs } from "./service.ts";
 
 /**
  * `--allocate-node-cidrs` stays off, because k8sd's ledger assigns the Pod ranges and keeps them when a Node is created
@@ -76,7 +76,7 @@ function signingArguments(node: NodeSpec): Record<string, string> {
 export const kubeControllerManager: ComponentSpec = {
   name: "kube-controller-manager",
   wanted: (node) => node.role === "control-plane",
-  render,
+  render: withManualArgs(render),
   ready: (node, signal) =>
     whenHealthy(
       node,

@@ -4,7 +4,7 @@ import type { ComponentSpec, NodeSpec } from "./component.ts";
 import { renderKubeletConfig } from "./kubelet-config.ts";
 import { kubeletNodeLabels } from "./node-labels.ts";
 import { whenHealthy } from "./probe.ts";
-import { componentService } from "./service.ts";
+import { componentService, withManualArgs } from "./service.ts";
 
 /**
  * Flags hold settings without a field in KubeletConfiguration, settings that other programs read from the argument
@@ -60,7 +60,7 @@ function withoutLabels(node: NodeSpec): NodeSpec {
 export const kubelet: ComponentSpec = {
   name: "kubelet",
   wanted: () => true,
-  render,
+  render: withManualArgs(render),
   ready: (node, signal) =>
     whenHealthy(
       node,

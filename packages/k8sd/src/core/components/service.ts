@@ -3,7 +3,7 @@ import type { TextFileSpec } from "@k8sd/lib/write-file.ts";
 import { searchPath } from "../host/search-path.ts";
 import type { ServiceSpec } from "../host/services/service-manager.ts";
 import { mergeArguments } from "./arguments.ts";
-import type { NodeSpec } from "./component.ts";
+import type { ComponentSpec, NodeSpec } from "./component.ts";
 
 export interface ServiceOptions {
   readonly name: string;
@@ -53,6 +53,18 @@ export function componentService(node: NodeSpec, options: ServiceOptions): Servi
     ...(options.credentials === undefined ? {} : { credentials: options.credentials }),
     ...(options.restartMarks === undefined ? {} : { restartMarks: options.restartMarks }),
     ...(options.settledArgs === undefined ? {} : { settledArgs: options.settledArgs }),
+  };
+}
+
+/** For a component whose settings depend on the user's arguments: those in its argument file then count like `extraArgs`. */
+export function withManualArgs(render: ComponentSpec["render"]): ComponentSpec["render"] {
+  return (node) => {
+    const { service, directories } = render(node);
+    const fitTo: ServiceSpec["fitTo"] = (manual) => {
+      const args = { ...node.extraArgs[service.name], ...manual };
+      return render({ ...node, extraArgs: { ...node.extraArgs, [service.name]: args } }).service;
+    };
+    return { service: { ...service, fitTo }, directories };
   };
 }
 

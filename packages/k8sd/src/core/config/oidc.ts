@@ -1,4 +1,10 @@
-import { serviceAccountIssuer, splitClaim } from "../components/authentication.ts";
+import {
+  issuerArgument,
+  issuesServiceAccounts,
+  serviceAccountIssuer,
+  splitClaim,
+} from "../components/authentication.ts";
+import { clusterArguments } from "./arguments.ts";
 import { caProblems } from "./ca-problems.ts";
 import { type Problem, problem } from "./problems.ts";
 import type { ClusterConfig } from "./types.ts";
@@ -6,12 +12,14 @@ import type { ClusterConfig } from "./types.ts";
 const q = (text: string): string => JSON.stringify(text);
 
 /** Finds the values that kube-apiserver refuses. It would go on with its old settings, and fail at its next start. */
-export function oidcProblems({ oidc }: Pick<ClusterConfig, "oidc">): readonly Problem[] {
+export function oidcProblems(config: Pick<ClusterConfig, "oidc" | "annotations">): readonly Problem[] {
+  const { oidc } = config;
   const { issuer = "", "required-claims": claims = [] } = oidc;
   const missing = (key: "client-id" | "username-claim", remedy: string): Problem =>
     problem(`oidc.${key}`, `oidc.${key} must be set when oidc.issuer is set`, remedy);
   return [
     ...issuerProblems(issuer),
+    ...(issuesServiceAccounts(issuer, clusterArguments(config)["kube-apiserver"]) ? [sharedIssuer] : []),
     ...(issuer && !oidc["client-id"] ? [missing("client-id", "Set both in one command.")] : []),
     ...(issuer && oidc["username-claim"] === "" ? [missing("username-claim", "Use sub or email.")] : []),
     ...caProblems("oidc.ca", oidc.ca),
@@ -23,6 +31,12 @@ export function oidcProblems({ oidc }: Pick<ClusterConfig, "oidc">): readonly Pr
     ...claims.flatMap((text, at) => claimProblems(text, claims.slice(0, at))),
   ];
 }
+
+const sharedIssuer = problem(
+  "oidc.issuer",
+  `oidc.issuer is also the ${issuerArgument} of kube-apiserver, which does not start with both`,
+  "Give service accounts and the provider different URLs.",
+);
 
 /** Stricter than the parsers of Go and JavaScript, which differ in odd URLs. */
 const issuerPattern = /^https:\/\/([\w.-]+|\[[\da-fA-F:]+\])(:\d+)?(\/([\w.~:@+=,/-]|%[\da-fA-F]{2})*)?$/;

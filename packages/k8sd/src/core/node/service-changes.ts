@@ -40,9 +40,11 @@ export async function findServiceChanges(
   const changes = await Promise.all(
     wanted.map(async ({ name: service, render }): Promise<readonly ServiceChange[]> => {
       const spec = render(after.spec).service;
-      const { paths } = await files.preview(spec, "keep");
+      const { paths, followsEdit } = await files.preview(spec, "keep");
       if (!had.has(service)) return [{ service, action: "start", files: paths }];
       const all = service === "kube-apiserver" ? [...paths, ...access] : paths;
+      // A failure after a manual edit must not count against the cluster's configuration.
+      if (followsEdit && all.length === paths.length) return [{ service, action: "restart", files: paths }];
       const action = all.every((path) => spec.reloads?.includes(path)) ? "reload" : "update";
       if (all.length > 0) return [{ service, action, files: all }];
       return (await files.isOutdated(spec)) ? [{ service, action: "restart", files: [] }] : [];

@@ -1,5 +1,4 @@
 import { readFile } from "node:fs/promises";
-import { isDeepStrictEqual } from "node:util";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { type FileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
@@ -61,7 +60,7 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
     return enabledComponents(after.spec).filter(
       (component) =>
         names.includes(component.name) &&
-        !isDeepStrictEqual(component.render(before.spec), component.render(after.spec)),
+        JSON.stringify(component.render(before.spec)) !== JSON.stringify(component.render(after.spec)),
     );
   }
 

@@ -3,16 +3,18 @@ import { getCACertificates } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { errorCode, errorText } from "@k8sd/lib/app-error.ts";
 import { readEditedText } from "@k8sd/lib/read-file.ts";
+import { issuerArgument } from "../../core/components/authentication.ts";
 import type { NodeSpec, OidcSpec } from "../../core/components/component.ts";
 import { probe } from "../../core/components/probe.ts";
+import { listArgs } from "../../core/host/services/args-file.ts";
 import { parseEnv } from "../../core/host/services/env-file.ts";
-import { readArgs } from "../../core/host/services/read-args.ts";
+import { expandArgument } from "../../core/host/services/read-args.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { normalizeCaBundle } from "../../core/pki/ca-bundle.ts";
 
 type Checked = Pick<NodeSpec, "oidc" | "paths" | "name">;
 
-/** Reads only memory, except after a change and during a fault. */
 const lookMs = 10_000;
 
 /** Notes in the status why OIDC does not work, which kube-apiserver only logs. A working provider is not asked again. */
@@ -22,7 +24,8 @@ export function checkOidc(spec: () => Checked, notices: Pick<Notices, "set">): C
     name: "check-oidc",
     reconcile: async (signal) => {
       const node = spec();
-      if (working !== undefined && isDeepStrictEqual(node.oidc, working)) return lookMs;
+      const isKnown = working !== undefined && isDeepStrictEqual(node.oidc, working);
+      if (isKnown && (await findOverridingArgument(node)) === undefined) return lookMs;
       const message = await findOidcFault(node, signal);
       notices.set("OidcUsable", message === undefined ? undefined : { reason: "NoLogin", message, harmless: true });
       working = message === undefined ? node.oidc : undefined;
@@ -32,13 +35,10 @@ export function checkOidc(spec: () => Checked, notices: Pick<Notices, "set">): C
 }
 
 /** Explains why this node's kube-apiserver cannot use the OIDC keys. */
-export async function findOidcFault({ oidc, paths, name }: Checked, signal: AbortSignal): Promise<string | undefined> {
+export async function findOidcFault(node: Checked, signal: AbortSignal): Promise<string | undefined> {
+  const { oidc, paths, name } = node;
   if (oidc === undefined) return undefined;
-  const [theirs] =
-    [...(await readArgs(paths, "kube-apiserver"))].find(
-      ([flag, value]) =>
-        flag.startsWith("--oidc-") || (flag === "--authentication-config" && value !== paths.authenticationConfig),
-    ) ?? [];
+  const theirs = await findOverridingArgument(node);
   if (theirs !== undefined) {
     return `The oidc keys have no effect on ${name}, because kube-apiserver has your own ${theirs}. Remove that argument.`;
   }
@@ -46,6 +46,17 @@ export async function findOidcFault({ oidc, paths, name }: Checked, signal: Abor
   if (await usesProxy(paths.args)) return undefined;
   const fault = await askProvider(oidc, signal);
   return fault && `OIDC does not work on ${name}: ${fault} kube-apiserver keeps its previous provider meanwhile.`;
+}
+
+/** Names a user's argument beside which kube-apiserver does not get the provider. */
+async function findOverridingArgument({ oidc, paths }: Checked): Promise<string | undefined> {
+  const args = listArgs((await readEditedText(join(paths.args, "kube-apiserver"))) ?? "");
+  return args.find(
+    ({ key, value }) =>
+      key.startsWith("--oidc-") ||
+      (key === issuerArgument && value === oidc?.issuer) ||
+      (key === "--authentication-config" && expandArgument(paths, value) !== paths.authenticationConfig),
+  )?.key;
 }
 
 async function usesProxy(args: string): Promise<boolean> {
@@ -57,7 +68,8 @@ async function usesProxy(args: string): Promise<boolean> {
 async function askProvider({ issuer, ca }: OidcSpec, signal: AbortSignal): Promise<string | undefined> {
   const url = `${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`;
   try {
-    const { status, body } = await probe({ url, signal, tls: { ca: ca || getCACertificates("system").join("\n") } });
+    const tls = { ca: normalizeCaBundle(ca) || getCACertificates("system").join("\n") };
+    const { status, body } = await probe({ url, signal, tls });
     // kube-apiserver follows redirects.
     if (status >= 300 && status < 400) return undefined;
     const named = status === 200 ? issuerIn(body) : undefined;

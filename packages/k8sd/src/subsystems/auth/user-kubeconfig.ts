@@ -1,5 +1,6 @@
 import { stringify } from "yaml";
 import type { OidcSpec } from "../../core/components/component.ts";
+import { normalizeCaBundle } from "../../core/pki/ca-bundle.ts";
 
 export interface KubeconfigCluster {
   readonly id: string;
@@ -29,7 +30,7 @@ export function oidcKubeconfig(cluster: KubeconfigCluster, oidc: OidcSpec): stri
     `--oidc-issuer-url=${oidc.issuer}`,
     `--oidc-client-id=${oidc["client-id"]}`,
     ...(scope === undefined ? [] : [`--oidc-extra-scope=${scope}`]),
-    ...(oidc.ca === "" ? [] : [`--certificate-authority-data=${base64(oidc.ca)}`]),
+    ...(oidc.ca === "" ? [] : [`--certificate-authority-data=${base64(normalizeCaBundle(oidc.ca))}`]),
   ];
   const exec = {
     apiVersion: "client.authentication.k8s.io/v1",

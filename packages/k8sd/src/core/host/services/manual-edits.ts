@@ -40,7 +40,7 @@ export function keepEdits(
   return { set, remove, edits };
 }
 
-function isOurs(value: string | undefined, written: Written, name: string): boolean {
+export function isOurs(value: string | undefined, written: Written, name: string): boolean {
   if (!Object.hasOwn(written, name)) return value === undefined;
   const values = written[name];
   return value !== undefined && (values === null || values === undefined || values.includes(value));
@@ -60,4 +60,8 @@ export function eitherOf(before: Written, after: Written): Written {
       return [name, old == null || next == null ? null : [...new Set([...old, ...next])]];
     }),
   );
+}
+
+export function without<T>(record: Readonly<Record<string, T>>, names: readonly string[]): Readonly<Record<string, T>> {
+  return Object.fromEntries(Object.entries(record).filter(([name]) => !names.includes(name)));
 }

@@ -11,7 +11,8 @@ import { parseArgs, repeatedArgs, updateArgs, validateArgs } from "./args-file.t
 import { updateChain } from "./cni-chain.ts";
 import { parseEnv, updateEnv, validateEnv } from "./env-file.ts";
 import { contentOfFile, formsOfFile, hasSameContent } from "./file-content.ts";
-import { type Edit, eitherOf, keepEdits, replaceEdits, type Settings, type Written } from "./manual-edits.ts";
+import { fitToManualArgs } from "./manual-args.ts";
+import { type Edit, eitherOf, keepEdits, replaceEdits, type Settings, type Written, without } from "./manual-edits.ts";
 
 /** The files that a service reads when it starts. */
 export interface ServiceFilesSpec {
@@ -36,6 +37,8 @@ export interface ServiceFilesSpec {
   readonly restartMarks?: readonly string[];
   /** Flags that only count at the first start. Once written, they are not changed. */
   readonly settledArgs?: readonly string[];
+  /** Returns the `args` and `files` that fit arguments which the user has written into the argument file. */
+  readonly fitTo?: (manual: Settings) => Pick<ServiceFilesSpec, "args" | "files">;
 }
 
 /** A new certificate is valid from so long before its issue on. */
@@ -49,6 +52,8 @@ interface Applied {
   readonly args: Written;
   readonly env: Written;
   readonly files: Written;
+  /** Digest of the settings before `fitTo`, while that changes them. */
+  readonly unfitted?: string | undefined;
 }
 
 /** Earlier versions recorded only the names. */
@@ -58,8 +63,14 @@ const written = z
     (record): Written => (Array.isArray(record) ? Object.fromEntries(record.map((name) => [name, null])) : record),
   );
 const appliedSchema = z
-  .object({ args: written, lasting: written.default({}), env: written, files: written.default({}) })
-  .transform(({ args, lasting, env, files }): Applied => ({ args: { ...args, ...lasting }, env, files }));
+  .object({
+    args: written,
+    lasting: written.default({}),
+    env: written,
+    files: written.default({}),
+    unfitted: z.string().optional(),
+  })
+  .transform(({ args, lasting, ...rest }): Applied => ({ args: { ...args, ...lasting }, ...rest }));
 
 /**
  * Flags without which stored data is unreadable are recorded in a field that earlier releases do not know. After a rollback, such a
@@ -84,6 +95,8 @@ export interface ServiceFilesChange {
   readonly paths: readonly string[];
   /** The user's changes that are kept. For a changed file, the name is its path. */
   readonly edits: readonly Edit[];
+  /** Set when the files change only because the user has edited the arguments. */
+  readonly followsEdit?: true;
 }
 
 /** Contents by path; null for a missing file. */
@@ -152,14 +165,15 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
     return applied;
   }
 
-  async function plan(spec: ServiceFilesSpec, how: Edits) {
-    validateArgs(spec.name, spec.args);
-    validateEnv(spec.name, spec.env);
-    const applied = await readApplied(spec.name);
+  async function plan(given: ServiceFilesSpec, how: Edits) {
+    validateArgs(given.name, given.args);
+    validateEnv(given.name, given.env);
+    const applied = await readApplied(given.name);
     const [argsText, envText] = await Promise.all([
-      readEditedText(argsPath(spec.name)),
-      readEditedText(envPath(spec.name)),
+      readEditedText(argsPath(given.name)),
+      readEditedText(envPath(given.name)),
     ]);
+    const spec = fitToManualArgs(given, argsText ?? "", applied.args, how);
     const present = parseArgs(argsText ?? "");
     const presentEnv = parseEnv(envText ?? "");
     // A settled flag keeps its value and does not count as the user's change.
@@ -205,14 +219,22 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       args: { ...without(applied.args, Object.keys(known)), ...writtenOf(wanted) },
       env: writtenOf(spec.env),
       files,
+      ...(spec !== given && { unfitted: digestOfSettings(given) }),
     };
     return { applied, next, changes, edits };
   }
 
+  /** True when k8sd's own settings are the same as at the last `apply`. */
+  async function isApplied({ fitTo: _fitTo, ...spec }: ServiceFilesSpec, { unfitted }: Applied): Promise<boolean> {
+    if (unfitted !== undefined) return unfitted === digestOfSettings(spec);
+    return (await plan(spec, "keep")).changes.length === 0;
+  }
+
   return {
     preview: async (spec, how) => {
-      const { changes, edits } = await plan(spec, how);
-      return { paths: changes.map(({ path }) => path), edits };
+      const { applied, changes, edits } = await plan(spec, how);
+      const followsEdit = changes.length > 0 && spec.fitTo !== undefined && (await isApplied(spec, applied));
+      return { paths: changes.map(({ path }) => path), edits, ...(followsEdit && { followsEdit }) };
     },
 
     apply: async (spec, how) => {
@@ -220,6 +242,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       // Records the old and the new values while the files are written. After a crash in between, both are known as k8sd's.
       if (changes.length > 0) {
         await writeApplied(spec.name, {
+          ...applied,
           args: eitherOf(applied.args, next.args),
           env: eitherOf(applied.env, next.env),
           files: eitherOf(applied.files, next.files),
@@ -297,6 +320,9 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
   };
 }
 
+const digestOfSettings = ({ args, env, files }: ServiceFilesSpec): string =>
+  digestOf(JSON.stringify([args, env, files]));
+
 /**
  * The text that a file of k8sd shall have. Undefined when it is somebody else's, as is a file that k8sd never wrote: a new version
  * may write to a path where one exists.
@@ -320,10 +346,6 @@ const digestsOf = ({ path, content }: TextFileSpec): readonly string[] => formsO
 
 function isRecorded(path: string, text: string, digests: readonly string[]): boolean {
   return digests.includes(digestOf(text)) || digests.includes(digestOf(contentOfFile(path, text)));
-}
-
-function without<T>(record: Readonly<Record<string, T>>, names: readonly string[]): Readonly<Record<string, T>> {
-  return Object.fromEntries(Object.entries(record).filter(([name]) => !names.includes(name)));
 }
 
 function writtenOf(settings: Settings): Written {

@@ -2,6 +2,7 @@ import { configKeys } from "@k8sd/api-types";
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import type { ClusterIssuer } from "../../../core/kube/custom-resources.ts";
 import type { Manifest } from "../../../core/kube/resources.ts";
+import { normalizeCaBundle } from "../../../core/pki/ca-bundle.ts";
 import { traefikPrefix } from "../ingress/annotations.ts";
 import { ingressClass } from "../traefik/names.ts";
 
@@ -27,7 +28,7 @@ export function issuerObject({ ingress: settings }: ResolvedClusterConfig): Mani
       },
     ],
   };
-  const ca = settings["acme-server-ca"];
+  const ca = normalizeCaBundle(settings["acme-server-ca"]);
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "ClusterIssuer",

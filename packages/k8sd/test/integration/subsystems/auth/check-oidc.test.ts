@@ -74,6 +74,12 @@ describe("findOidcFault", () => {
     expect(await faultWith({})).toContain(`no effect on n1, because kube-apiserver has your own ${flag}.`);
   });
 
+  test("reports an issuer that service accounts have on this node", async () => {
+    const lines = [oidc.issuer, "https://kubernetes.default.svc"].map((url) => `--service-account-issuer=${url}\n`);
+    await writeArgs("kube-apiserver", lines.join(""));
+    expect(await faultWith({})).toContain("your own --service-account-issuer.");
+  });
+
   test("does not judge a provider that kube-apiserver reaches through a proxy", async () => {
     await writeArgs("kube-apiserver-env", "HTTPS_PROXY=http://proxy.example:3128\n");
     expect(await faultWith({ ca: "" })).toBeUndefined();

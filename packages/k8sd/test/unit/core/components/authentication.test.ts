@@ -1,3 +1,4 @@
+import { rootCertificates } from "node:tls";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { authenticationArguments, authenticationConfig } from "../../../../src/core/components/authentication.ts";
@@ -29,6 +30,14 @@ describe("authenticationConfig", () => {
   test("omits a prefix of '-', and the groups without their claim", () => {
     const { claimMappings } = authenticatorOf({ "username-prefix": "-", "groups-claim": "" });
     expect(claimMappings).toEqual({ username: { claim: "sub", prefix: "" } });
+  });
+
+  test("writes each certificate of the CA on lines of its own", () => {
+    const [one, other] = rootCertificates.map((pem) => pem.trim());
+    const { certificateAuthority } = authenticatorOf({ ca: `# Root ${one}${other}%` }).issuer;
+    const block = "-----BEGIN CERTIFICATE-----\n[^-]+\n-----END CERTIFICATE-----\n";
+    expect(certificateAuthority).toMatch(new RegExp(`^(${block}){2}$`));
+    expect(certificateAuthority.replace(/\s/g, "")).toBe(`${one}${other}`.replace(/\s/g, ""));
   });
 
   test("keeps values as text that YAML 1.1 would read as booleans or numbers", () => {

@@ -59,6 +59,7 @@ describe("kube-apiserver", () => {
       description: "Kubernetes API server",
       cpuWeight: 500,
       files: rendered.service.files,
+      fitTo: expect.any(Function),
       reloads: [apiserverArguments["--authentication-config"]],
       program: "/snap/k8s/current/bin/kube-apiserver",
       args: apiserverArguments,

@@ -1,7 +1,8 @@
 import { rootCertificates } from "node:tls";
 import { describe, expect, test } from "vitest";
+import { mergeClusterConfig } from "../../../../src/core/config/merge.ts";
 import { oidcProblems } from "../../../../src/core/config/oidc.ts";
-import type { ClusterConfig } from "../../../../src/core/config/types.ts";
+import { type ClusterConfig, emptyClusterConfig } from "../../../../src/core/config/types.ts";
 
 type Keys = ClusterConfig["oidc"];
 
@@ -41,4 +42,17 @@ describe("oidcProblems", () => {
     expect(problems.map(({ field }) => field)).toEqual([`oidc.${Object.keys(keys)[0]}`]);
     expect(JSON.stringify(problems)).not.toContain("secret");
   });
+});
+
+test("the provider cannot be the issuer of service accounts, whichever is set first", () => {
+  const empty = emptyClusterConfig();
+  const provider = { ...empty, oidc: { issuer: "https://id.example", "client-id": "k8s" } };
+  const accounts = (url: string) => ({
+    ...empty,
+    annotations: { "k8sd/v1alpha/args/kube-apiserver": `--service-account-issuer=${url}` },
+  });
+  const refusal = "oidc.issuer is also the --service-account-issuer";
+  expect(() => mergeClusterConfig(provider, accounts("https://id.example"))).toThrow(refusal);
+  expect(() => mergeClusterConfig(accounts("https://id.example"), provider)).toThrow(refusal);
+  expect(mergeClusterConfig(accounts("https://id.example/accounts"), provider).oidc).toEqual(provider.oidc);
 });

@@ -228,6 +228,23 @@ describe("a configuration change", () => {
     expect(worker.notices.all()).toMatchObject([{ reason: "ChangedByHand" }]);
   });
 
+  test("that withdraws a setting of k8sd does not count against the configuration when it fails", async () => {
+    await using worker = await aWorker();
+    await worker.started("kubelet");
+    const path = join(worker.host.paths.args, "kubelet");
+    const text = await readFile(path, "utf8");
+    const settings = () => readFile(worker.host.paths.kubeletConfig, "utf8");
+    await writeFile(path, `${text.replace("cluster.local", "refused")}--system-reserved=memory=1Gi\n`);
+    const reserved: boolean[] = [];
+    worker.during.restart = async () => {
+      reserved.push((await settings()).includes("kubeReserved"));
+      await writeFile(path, text);
+    };
+    expect(await worker.settle()).toEqual(["restart kubelet", "restart kubelet"]);
+    expect(reserved).toEqual([false, true]);
+    expect(worker.notices.all()).toEqual([]);
+  });
+
   test("is not needed to start a service that was stopped manually", async () => {
     await using worker = await aWorker();
     await worker.host.services.stop("kubelet", AbortSignal.timeout(1_000));

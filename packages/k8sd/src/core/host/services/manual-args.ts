@@ -1,0 +1,38 @@
+import { isDeepStrictEqual } from "node:util";
+import { listArgs } from "./args-file.ts";
+import { isOurs, type Settings, type Written, without } from "./manual-edits.ts";
+import type { Edits, ServiceFilesSpec } from "./service-files.ts";
+
+/** Fits the settings to the arguments that the user has written into the file. @returns `spec` itself if they fit already */
+export function fitToManualArgs(
+  spec: ServiceFilesSpec,
+  argsText: string,
+  written: Written,
+  how: Edits,
+): ServiceFilesSpec {
+  if (spec.fitTo === undefined) return spec;
+  const stays = (flag: string): boolean => how === "keep" || !(flag in spec.args || flag in written);
+  const manual = manualArgs(argsText, spec.args, written, stays);
+  const flags = Object.keys(manual);
+  if (flags.length === 0) return spec;
+  const { args, files } = spec.fitTo(manual);
+  // The user's values must not be recorded as k8sd's, which would remove them in the next pass.
+  const replaced = Object.entries(spec.args).filter(([flag]) => flags.includes(flag));
+  const next = { ...spec, args: { ...without(args, flags), ...Object.fromEntries(replaced) }, files };
+  return isDeepStrictEqual(next, spec) ? spec : next;
+}
+
+/**
+ * The arguments of a file that come from the user, with commas between the values of a flag that has several lines.
+ * @param stays whether the user's value of a flag will stay in the file
+ */
+function manualArgs(text: string, wanted: Settings, written: Written, stays: (flag: string) => boolean): Settings {
+  const found = new Map<string, string>();
+  for (const { key, value } of listArgs(text)) {
+    if (!stays(key) || wanted[key] === (value ?? "") || isOurs(value ?? "", written, key)) continue;
+    // Kubernetes accepts both spellings.
+    const flag = key.replaceAll("_", "-");
+    found.set(flag, [found.get(flag) ?? [], value ?? "true"].flat().join(","));
+  }
+  return Object.fromEntries(found);
+}
