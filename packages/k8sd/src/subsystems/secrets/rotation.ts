@@ -139,7 +139,7 @@ export function createRotation(deps: RotationDeps): (signal: AbortSignal) => Pro
     const id = `${newest.name} ${phase}`;
     const delayMs = phase === "rewrite" ? deps.graceMs : 0;
     // A release without encryption drops this setting when it changes the configuration after a rollback.
-    if (current.id !== id && phase !== "read") await switchEncryptionOn(store, signal);
+    if (phase !== "read") await switchEncryptionOn(store, signal);
     if (current.id !== id) current = { id, notBefore: performance.now() + delayMs, failures: 0 };
     if (phase !== "done") return advance(seen, signal);
     const seal = await deps.seal();

@@ -3,6 +3,8 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { exists } from "@k8sd/lib/read-file.ts";
+import type { ClusterConfig } from "../../../core/config/types.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
 import { isTaken } from "../../../core/ledger/lock.ts";
 import { createRefusedConfig, type RefusedConfig } from "../../../core/ledger/refused-config.ts";
@@ -192,7 +194,8 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
       await keepRunning(node, signal);
       if (!begun) await begin(node, signal);
       else if (node.kubernetes && (await lacksCniPlugins(paths.cniBin))) await installPlugins(signal);
-      const latestNode = latest === undefined ? node : changeNode(node, { config: latest.config });
+      const latestNode =
+        latest === undefined ? node : changeNode(node, { config: await keepEncryption(node, latest.config) });
       await using stack = new AsyncDisposableStack();
       const datastore = () => connect(node, latestNode, stack);
       const version: ConfigVersion = { revision: latest?.revision ?? 0, version: deps.version };
@@ -219,6 +222,13 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
       return againMs;
     },
   };
+}
+
+/** A rolled-back control plane drops `encrypt-secrets` when it changes the configuration, but the Secrets stay encrypted. */
+async function keepEncryption({ spec }: LocalNode, config: ClusterConfig): Promise<ClusterConfig> {
+  const isDropped = spec.encryptsSecrets === true && config.apiserver["encrypt-secrets"] !== true;
+  if (!isDropped || !(await exists(spec.paths.encryptionConfig))) return config;
+  return { ...config, apiserver: { ...config.apiserver, "encrypt-secrets": true } };
 }
 
 function noticeOf(outcome: TurnOutcome, own: string): Notice | undefined {

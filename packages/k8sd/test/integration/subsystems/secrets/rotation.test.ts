@@ -219,11 +219,13 @@ describe("the keys of Secrets", () => {
 
   test("are switched on again after an earlier release has dropped the setting", async () => {
     const { cluster, n1 } = await encryptedCluster();
+    await n1.follow();
     await cluster.store.write([{ key: configKey, value: emptyClusterConfig() }], signal());
-    n1.restart();
     await n1.follow();
     const config = await cluster.store.read(configKey, signal());
     expect(config?.value).toMatchObject({ apiserver: { "encrypt-secrets": true } });
+    await n1.follow();
+    expect(await cluster.store.read(configKey, signal())).toEqual(config);
   });
 
   test("are written again when their file is damaged", async () => {

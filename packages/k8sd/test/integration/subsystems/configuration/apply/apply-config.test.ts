@@ -174,6 +174,16 @@ describe("a configuration change", () => {
     expect(await node.settle()).toEqual(["restart kubelet"]);
   });
 
+  test("by a release without encryption leaves kube-apiserver its keys", async () => {
+    await using node = await aNode("control-plane");
+    const { encryptionConfig, args } = node.host.paths;
+    await writeFileAtomic({ path: encryptionConfig, content: "keys", mode: 0o600 });
+    const { "encrypt-secrets": _dropped, ...apiserver } = aBootstrapInput({ kubernetes: true }).config.apiserver;
+    node.configure({ apiserver });
+    expect(await node.settle()).toEqual([]);
+    expect(await readFile(join(args, "kube-apiserver"), "utf8")).toContain(encryptionConfig);
+  });
+
   test("that kubelet refuses is not tried again on a control plane", async () => {
     await using cluster = await createTestCluster();
     const { datastore } = cluster.controlPlane();
