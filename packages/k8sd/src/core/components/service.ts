@@ -4,6 +4,7 @@ import { searchPath } from "../host/search-path.ts";
 import type { ServiceSpec } from "../host/services/service-manager.ts";
 import { mergeArguments } from "./arguments.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
+import { encryptionArgument } from "./encryption.ts";
 
 export interface ServiceOptions {
   readonly name: string;
@@ -61,8 +62,15 @@ export function withManualArgs(render: ComponentSpec["render"]): ComponentSpec["
   return (node) => {
     const { service, directories } = render(node);
     const fitTo: ServiceSpec["fitTo"] = (manual) => {
-      const args = { ...node.extraArgs[service.name], ...manual };
-      return render({ ...node, extraArgs: { ...node.extraArgs, [service.name]: args } }).service;
+      // kube-apiserver keeps reloading its keys when the user edits the path of their file.
+      const { [encryptionArgument]: _path, ...others } = manual;
+      const args = { ...node.extraArgs[service.name], ...others };
+      try {
+        return render({ ...node, extraArgs: { ...node.extraArgs, [service.name]: args } }).service;
+      } catch {
+        // The service itself reports an invalid argument, which must not block all other changes on the node.
+        return service;
+      }
     };
     return { service: { ...service, fitTo }, directories };
   };

@@ -24,15 +24,22 @@ export function fitToManualArgs(
 
 /**
  * The arguments of a file that come from the user, with commas between the values of a flag that has several lines.
+ * k8sd's line of such a flag counts too, because lists add up.
  * @param stays whether the user's value of a flag will stay in the file
  */
 function manualArgs(text: string, wanted: Settings, written: Written, stays: (flag: string) => boolean): Settings {
   const found = new Map<string, string>();
-  for (const { key, value } of listArgs(text)) {
-    if (!stays(key) || wanted[key] === (value ?? "") || isOurs(value ?? "", written, key)) continue;
+  const theirs = new Set<string>();
+  const lines = listArgs(text);
+  for (const [index, { key, value }] of lines.entries()) {
+    const isManual = stays(key) && wanted[key] !== (value ?? "") && !isOurs(value ?? "", written, key);
     // Kubernetes accepts both spellings.
     const flag = key.replaceAll("_", "-");
-    found.set(flag, [found.get(flag) ?? [], value ?? "true"].flat().join(","));
+    if (isManual) theirs.add(flag);
+    // k8sd updates its line only while it is the last one of the flag.
+    const isUpdated = !isManual && index === lines.findLastIndex((line) => line.key === key);
+    const next = isUpdated ? wanted[key] : (value ?? "true");
+    if (next !== undefined) found.set(flag, [found.get(flag) ?? [], next].flat().join(","));
   }
-  return Object.fromEntries(found);
+  return Object.fromEntries([...found].filter(([flag]) => theirs.has(flag)));
 }

@@ -71,6 +71,38 @@ describe("a line that the user writes into an argument file", () => {
     expect(lines).toEqual(["--audit-log-maxage=30", "--audit-log-path=/mine"]);
   });
 
+  test("with another path of the keys for Secrets keeps their reload", async () => {
+    spec = node.spec({ encryptsSecrets: true });
+    await apply(kubeApiserver);
+    const text = await readFile(argumentFile(kubeApiserver), "utf8");
+    await writeFile(argumentFile(kubeApiserver), text.replace(spec.paths.encryptionConfig, "/mine"));
+    expect((await apply(kubeApiserver)).match(/^--encryption.*/gm)).toEqual([
+      '--encryption-provider-config-automatic-reload="true"',
+      '--encryption-provider-config="/mine"',
+    ]);
+  });
+
+  test("does not block other changes when it is invalid", async () => {
+    await apply(kubelet);
+    await appendFile(argumentFile(kubelet), "--node-labels=kubernetes.io/mine=1\n");
+    spec = { ...spec, extraArgs: { kubelet: { "--v": "4" } } };
+    const text = await apply(kubelet);
+    expect(text).toContain("--node-labels=kubernetes.io/mine=1\n");
+    expect(text).toContain('--v="4"');
+  });
+
+  test("adds to the cluster's list of the same flag", async () => {
+    const flag = "--disable-admission-plugins";
+    spec = node.spec({ security, extraArgs: { "kube-apiserver": { [flag]: "DenyServiceExternalIPs" } } });
+    await apply(kubeApiserver);
+    await appendFile(argumentFile(kubeApiserver), `${flag}=Priority\n`);
+    expect((await apply(kubeApiserver)).match(/^--.*-admission-plugins.*/gm)).toEqual([
+      `${flag}="DenyServiceExternalIPs"`,
+      '--enable-admission-plugins="NodeRestriction"',
+      `${flag}=Priority`,
+    ]);
+  });
+
   test("counts in an operation only if it stays", async () => {
     await apply(kubeApiserver);
     await appendFile(argumentFile(kubeApiserver), "--audit-log-path=/mine\n--oidc-client-id=mine\n");
