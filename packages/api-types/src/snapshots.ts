@@ -165,7 +165,7 @@ export const restorePlan = z.object({
 export type RestorePlan = z.infer<typeof restorePlan>;
 
 export const restoreRequest = restorePlanRequest.extend({
-  /** Restores even if other control planes answer. */
+  /** Restores even if other control planes answer or keys of Secrets are missing. */
   force: z.boolean().default(false),
   timeout: nanoseconds.default(0),
 });

@@ -17,7 +17,12 @@ import { canary } from "./canary.ts";
 test("kube-apiserver reloads the keys, reports them, and rewrites a thousand Secrets while one changes", async () => {
   const signal = AbortSignal.timeout(400_000);
   await using folder = await temporaryFolder();
-  const paths = { args: folder.path, snapCommon: folder.path, encryptionConfig: join(folder.path, "keys.yaml") };
+  const paths = {
+    args: folder.path,
+    snap: folder.path,
+    snapCommon: folder.path,
+    encryptionConfig: join(folder.path, "keys.yaml"),
+  };
   const args = [
     `--encryption-provider-config=${paths.encryptionConfig}`,
     "--encryption-provider-config-automatic-reload",

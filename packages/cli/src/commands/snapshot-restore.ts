@@ -27,7 +27,7 @@ export function restoreCommand(deps: CliDeps): Command {
     .option("--name <name>", "on a machine without a cluster: node name, defaults to hostname")
     .option("--address <address>", "on a machine without a cluster: node address, or CIDR to find it in")
     .option("--yes", "do not ask for confirmation")
-    .option("--force", "restore even if other control planes answer")
+    .option("--force", "restore even if other control planes answer or keys of Secrets are missing")
     .option("--store", "download the snapshot from the cluster's store first");
   outputFlag(command);
   storeFlags(command);

@@ -6,7 +6,7 @@ import { readArgs } from "../../core/host/services/read-args.ts";
 import type { ServiceManager } from "../../core/host/services/service-manager.ts";
 
 export interface DataLossDeps {
-  readonly paths: Pick<Paths, "args" | "etcd" | "snapCommon">;
+  readonly paths: Pick<Paths, "args" | "etcd" | "snap" | "snapCommon">;
   readonly services: Pick<ServiceManager, "status" | "logs">;
   /** Milliseconds since the start of a process; undefined when it has ended. */
   readonly ageOf: (pid: number) => Promise<number | undefined>;

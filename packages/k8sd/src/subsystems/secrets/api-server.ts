@@ -6,7 +6,7 @@ import type { Paths } from "../../core/host/paths.ts";
 import { readArgs } from "../../core/host/services/read-args.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 
-export type ApiServerPaths = Pick<Paths, "args" | "snapCommon" | "encryptionConfig">;
+export type ApiServerPaths = Pick<Paths, "args" | "snap" | "snapCommon" | "encryptionConfig">;
 
 /** How this node's kube-apiserver stores Secrets, after its argument file with the user's edits. */
 export interface SecretsStorage {

@@ -20,7 +20,7 @@ interface LeaderElection {
  */
 export async function leaderLease(
   component: string,
-  paths: Pick<Paths, "args" | "snapCommon">,
+  paths: Pick<Paths, "args" | "snap" | "snapCommon">,
 ): Promise<LeaseRef | undefined> {
   const args = await readArgs(paths, component);
   const config = args.get("--config");

@@ -1,4 +1,4 @@
-import { AppError } from "@k8sd/lib/app-error.ts";
+import type { RestorePlan } from "@k8sd/api-types";
 import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { removeFile } from "@k8sd/lib/write-file.ts";
 import { parse } from "yaml";
@@ -82,14 +82,15 @@ function withArgumentsOf(config: ClusterConfig, source: ClusterConfig): ClusterC
 /**
  * Returns the node with settings that let kube-apiserver read the snapshot's Secrets, because it does not get ready otherwise.
  * The rest of the snapshot's configuration is applied after the restore, where a bad setting is rolled back.
+ * Without such settings, it returns a refusal, and the node with its own arguments for a forced restore.
  * @param needed from `collectKeys`
  */
 export async function withEncryptionOf(
   saved: SavedCluster,
   needed: ReadonlySet<string>,
   node: LocalNode,
-): Promise<LocalNode> {
-  if (!node.kubernetes) return node;
+): Promise<{ readonly node: LocalNode; readonly refusal?: RestorePlan["refusal"] }> {
+  if (!node.kubernetes) return { node };
   const { paths } = node.spec;
   const renderedFile = ({ spec }: LocalNode) =>
     expandArgument(paths, kubeApiserver.render(spec).service.args[encryptionArgument]);
@@ -111,18 +112,22 @@ export async function withEncryptionOf(
   const encrypts = staysOn || saved.config.apiserver["encrypt-secrets"] === true;
   const { "encrypt-secrets": _replaced, ...others } = node.config.apiserver;
   const apiserver = { ...others, ...(encrypts && { "encrypt-secrets": true }) };
+  const withSettingsOf = (source: ClusterConfig) =>
+    changeNode(node, { config: { ...node.config, apiserver, annotations: withArgumentsOf(node.config, source) } });
   const problems: string[] = [];
   // The snapshot may have arguments with which kube-apiserver never ran, or name a file that has moved since.
   for (const source of [saved.config, node.config]) {
-    const annotations = withArgumentsOf(node.config, source);
-    const after = changeNode(node, { config: { ...node.config, apiserver, annotations } });
+    const after = withSettingsOf(source);
     const problem = await findProblem(isEdited ? presentFile : renderedFile(after));
-    if (problem === undefined) return after;
+    if (problem === undefined) return { node: after };
     problems.push(problem);
   }
-  throw new AppError("conflict", `cannot restore the snapshot: ${problems[0]}`, {
-    remedy: `Give this node an EncryptionConfiguration with the keys from the time of the snapshot, at the path in ${encryptionArgument}. Then restore again.`,
-  });
+  const refusal = {
+    message: `cannot restore the snapshot: ${problems[0]}`,
+    remedy: `Give this node an EncryptionConfiguration with the keys from the time of the snapshot, at the path in ${encryptionArgument}. Then restore again. If kube-apiserver has these keys already, use --force.`,
+    forceable: true,
+  };
+  return { node: withSettingsOf(node.config), refusal };
 }
 
 /** Writes kube-apiserver's arguments for the restored data, before it starts. */

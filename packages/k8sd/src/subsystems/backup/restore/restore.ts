@@ -55,7 +55,7 @@ export interface RestoreOrder {
   readonly engine: ManagedEngine | "";
   readonly name: string;
   readonly address: string;
-  /** Restores although other control planes answer. */
+  /** Restores although other control planes answer, or keys of Secrets seem to be missing. */
   readonly force: boolean;
   /** 0 means the maximum. */
   readonly timeoutMs: number;
@@ -142,7 +142,7 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
       ownDisk: await isOwnDisk(host.paths.datastore),
     });
     const node = { id, name: spec.name };
-    const refusal = refusalOf(others);
+    const refusal = reading.refusal ?? refusalOf(others);
     const mode = "in-place";
     const revision = revisionOf(saved, await readReplaced(signal));
     const { nodes: removed } = await readRevoked(host.paths);
@@ -155,7 +155,7 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
         const recovery = recoveryBy(spec.name, revision);
         const podSubnetIndex = member.podSubnetIndex ?? 0;
         const facts = { path: order.path, epoch, recovery, podSubnetIndex, revision };
-        const after = changeNode(alone(reading), { epoch, recovery });
+        const after = changeNode(alone(reading.node), { epoch, recovery });
         const result: RestoreResponse = { node: spec.name, epoch, backup };
         const input = { nodeId: id, clusterId, before, after, facts, backup };
         const secret: RestoreSecret = { key: order.key, sealKey: saved.secrets.sealKey };

@@ -44,7 +44,7 @@ describe.skipIf(etcdProgram === undefined)("createDataLossCheck with a real etcd
       });
     const log = flags === undefined ? [] : [...(await start()), ...(await start())];
     return await createDataLossCheck({
-      paths: { args: folder.path, etcd: folder.path, snapCommon: folder.path },
+      paths: { args: folder.path, etcd: folder.path, snap: folder.path, snapCommon: folder.path },
       services: { status: async () => ({ state: "starting" }), logs: async () => log },
       ageOf: async () => undefined,
     })(AbortSignal.timeout(60_000));

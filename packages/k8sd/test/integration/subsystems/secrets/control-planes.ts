@@ -49,7 +49,7 @@ export function createControlPlanes(datastore: Datastore, folder: string) {
   async function add(name: string, state = "active") {
     const args = join(folder, name);
     await mkdir(args, { recursive: true });
-    const paths = { args, snapCommon: args, encryptionConfig: join(args, "encryption-config.yaml") };
+    const paths = { args, snap: args, snapCommon: args, encryptionConfig: join(args, "encryption-config.yaml") };
     const member = { id: name, name, role: "control-plane", state, k8sdAddress: name };
     await store.write([{ key: memberKey(name), value: member }], signal());
     let loaded: string | undefined;

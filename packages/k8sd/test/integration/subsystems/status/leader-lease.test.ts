@@ -22,5 +22,7 @@ test.each([
   onTestFinished(() => rm(directory, { recursive: true }));
   await writeFile(join(directory, "kube-scheduler"), args);
   await writeFile(join(directory, "config.yaml"), config);
-  expect(await leaderLease("kube-scheduler", { args: directory, snapCommon: directory })).toEqual(expected);
+  expect(await leaderLease("kube-scheduler", { args: directory, snap: directory, snapCommon: directory })).toEqual(
+    expected,
+  );
 });

@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, normalize } from "node:path";
 import { exists } from "@k8sd/lib/read-file.ts";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { temporaryFolder } from "../../../../../../datastore/test/support/engine-process.ts";
 import { kubeApiserver } from "../../../../../src/core/components/kube-apiserver.ts";
 import { createPaths } from "../../../../../src/core/host/paths.ts";
@@ -56,7 +56,7 @@ async function controlPlane(present: Encryption) {
   if (present === "k8sd") await writeFile(paths.encryptionConfig, "present keys");
 
   /** @returns the arguments with which kube-apiserver starts */
-  async function restore(configured: Encryption, actual = configured) {
+  async function restore(configured: Encryption, actual = configured, force = false) {
     const { key, value } = keysWrite(keys, seal);
     const values = new Map(actual === "k8sd" ? [[key, JSON.stringify(value)]] : []);
     const secrets = { sealKey: sealKey.toString("base64") };
@@ -65,7 +65,9 @@ async function controlPlane(present: Encryption) {
     const visit = collectKeys("/registry/secrets/", needed);
     visit({ key: Buffer.from("/registry/secrets/default/a"), value: Buffer.from(stored[actual]) });
     visit({ key: Buffer.from("/registry/pods/default/a"), value: Buffer.from(stored.off) });
-    await applyEncryption((await withEncryptionOf(saved, needed, node)).spec, files);
+    const { node: after, refusal } = await withEncryptionOf(saved, needed, node);
+    if (refusal !== undefined && !(force && refusal.forceable)) throw new Error(refusal.message);
+    await applyEncryption(after.spec, files);
     return readArgs(paths, "kube-apiserver");
   }
   return { paths, own, restore };
@@ -105,3 +107,21 @@ test("refuses when an edit of the argument file hides the snapshot's keys", asyn
   await writeFile(join(paths.args, "kube-apiserver"), `${flag}=${own}\n`);
   await expect(restore("k8sd")).rejects.toThrow(`secretbox:${keys.newest.name}`);
 });
+
+test("a forced restore keeps the node's arguments", async () => {
+  const { paths, own, restore } = await controlPlane("k8sd");
+  await writeFile(own, "");
+  expect((await restore("own", "own", true)).get(flag)).toBe(paths.encryptionConfig);
+});
+
+test.each(["SNAP", "SNAP_COMMON", "SNAP_DATA"].flatMap((name) => [`$${name}`, `\${${name}}`]))(
+  "finds the user's file below %s",
+  async (variable) => {
+    const { paths, own, restore } = await controlPlane("off");
+    vi.stubEnv("SNAP_DATA", paths.snap);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await mkdir(paths.snap);
+    await writeFile(join(paths.args, "kube-apiserver"), `${flag}=${variable}/../own.yaml\n`);
+    expect(normalize((await restore("own")).get(flag) ?? "")).toBe(own);
+  },
+);
