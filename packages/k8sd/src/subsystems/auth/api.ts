@@ -17,6 +17,8 @@ export interface AuthApi extends Pick<Gatekeeper, "headerTokenHash" | "checkToke
   /** @returns their number */
   revokeAllTokens(store: LedgerStore, signal: AbortSignal): Promise<number>;
   setCapiAuthToken(token: string, signal: AbortSignal, caller: Actor): Promise<void>;
+  /** @returns false when none was set */
+  revokeCapiAuthToken(store: LedgerStore, signal: AbortSignal): Promise<boolean>;
   /** True when the ID belongs to a known member, also during its join or removal. */
   isMember(id: string): boolean;
 }
@@ -49,6 +51,12 @@ export function createAuthApi(
       const value = { sha256: sha256(token).toString("hex") };
       await (await records()).write(revoking({ key: capiTokenKey, value }, deps.now()), signal);
       audit("capi-token.set", caller);
+    },
+
+    async revokeCapiAuthToken(store, signal) {
+      if ((await store.read(capiTokenKey, signal)) === undefined) return false;
+      await store.write(revoking({ key: capiTokenKey, value: undefined }, deps.now()), signal);
+      return true;
     },
 
     async headerTokenHash(header, signal) {

@@ -90,6 +90,7 @@ export function fakes(change: Partial<Fakes> = {}): Fakes {
     revokeAllTokens: async () => 0,
     checkToken: async (token) => (token === "good" ? { username: "ann", groups: ["dev"] } : undefined),
     setCapiAuthToken: async () => {},
+    revokeCapiAuthToken: async () => false,
     clusterStatus: async () => clusterStatus,
     localNode: async () => ({ status: { name: "n1", "cluster-role": "control-plane" }, taints: [""] }),
     bootstrap: () => run([], { name: "n1", address: "10.0.0.1:6400" }),

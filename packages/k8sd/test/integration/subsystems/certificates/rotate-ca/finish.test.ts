@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { type Revocation, repeatRevocations, revocationsPrefix } from "../../../../../src/core/ledger/revocations.ts";
 import { createLedgerStore } from "../../../../../src/core/ledger/store.ts";
 import { rotatedSecretsKey, rotationKey, sealRotated } from "../../../../../src/core/secrets/rotated-secrets.ts";
 import { createSealFile } from "../../../../../src/core/secrets/seal.ts";
@@ -84,6 +85,34 @@ test("a slow control plane spares the tokens from after the last revocation", as
   const { secret } = await plane.tokens.create(anOrder(), root, signal());
   await rotation.advance(seenByBoth, signal());
   expect(await plane.tokens.check(secret, aClaim(secret, "w1"), signal())).toBeDefined();
+});
+
+test("revokes the token of Cluster API, also for a restore, and accepts a new one afterwards", async () => {
+  const store = createLedgerStore(plane.datastore);
+  const isSet = async () => (await auth.headerTokenHash("capi-auth-token", signal())) !== undefined;
+  const audited = () => plane.audit.latest(100).filter(({ details }) => details?.["capi-tokens"] === 1);
+  await auth.setCapiAuthToken("stolen", signal(), root);
+  const keys = ["k8sd/tokens/capi", `${revocationsPrefix}k8sd/tokens/capi`];
+  const snapshot = (await store.readAll(keys, signal())).map((stored, at) => ({
+    key: keys[at] ?? "",
+    value: stored?.value,
+  }));
+  cluster.pass(1_000);
+  await rotation.change("finish", true, signal());
+  expect(await isSet()).toBe(false);
+  const seenByBoth = await complete();
+  await rotation.advance(seenByBoth, signal());
+  expect(audited()).toMatchObject([{ action: "certificates.revoke-tokens" }]);
+
+  const known = (await store.list<Revocation>(revocationsPrefix, signal())).map(({ value }) => value);
+  await store.write(snapshot, signal());
+  expect(await isSet()).toBe(true);
+  await repeatRevocations(store, known, signal());
+  expect(await isSet()).toBe(false);
+
+  await auth.setCapiAuthToken("new", signal(), root);
+  await rotation.advance(seenByBoth, signal());
+  expect(await isSet()).toBe(true);
 });
 
 test("continues when a worker that cannot follow is removed, as after a restore on a new machine", async () => {

@@ -169,7 +169,7 @@ describe.skipIf(!existsSync(join(snap, "bin/kube-apiserver")))("Kubernetes", () 
       isBusy: () => false,
       exclusive: createExclusive(),
       audit: { record: () => {} },
-      auth: { revokeAllTokens: async () => 0 },
+      auth: { revokeAllTokens: async () => 0, revokeCapiAuthToken: async () => false },
       identity: {
         commit: ({ node: next }: { node: LocalNode }) => {
           node = next;
