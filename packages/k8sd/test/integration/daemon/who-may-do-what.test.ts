@@ -32,8 +32,26 @@ const byRule: Readonly<Record<Exclude<AccessRule, "anyone">, readonly Caller[]>>
   "node-token": ["node-token"],
 };
 
-/** Everything that a worker may read with the rule "member". docs/security.md names it. */
+/** Everything that a worker may read with the rule "member". */
 const readByWorkers: readonly EndpointName[] = ["featureStates", "highAvailability", "imageArchive", "listMembers"];
+
+/** The words with which docs/security.md describes each endpoint that serves a worker and no stranger. */
+const documented: { readonly [N in EndpointName]?: string } = {
+  listMembers: "the members, the cluster's whole configuration",
+  ownMembership: "the members",
+  featureStates: "the states of features",
+  highAvailability: "of high availability",
+  memberAuthorities: "the CA certificates",
+  checkPorts: "the closed ports",
+  imageArchive: "all imported image archives",
+  prepareMember: "repeats its join",
+  reserveMember: "repeats its join",
+  advanceMember: "leaves",
+  moveMember: "has a new address",
+  reportRelease: "its releases",
+  reportImages: "its progress with images",
+  renewMember: "kubelet's certificates and kube-proxy's client certificate",
+};
 
 interface OwnCheck {
   readonly served: readonly Caller[];
@@ -139,6 +157,17 @@ describe("who may do what", () => {
   test("is decided here for each endpoint that workers or strangers reach", () => {
     expect(named("anyone")).toEqual(Object.keys(ownChecks).sort());
     expect(named("member")).toEqual(readByWorkers);
+  });
+
+  test("is in docs/security.md for each endpoint that serves workers", async () => {
+    const forWorkers = rows.filter(([name, { access }]) => {
+      const served = access === "anyone" ? ownChecks[name]?.served : byRule[access];
+      return served?.includes("worker") && !served.includes("nobody");
+    });
+    expect(Object.keys(documented).sort()).toEqual(forWorkers.map(([name]) => name).sort());
+    const page = await readFile(new URL("../../../../../docs/security.md", import.meta.url), "utf8");
+    const table = page.match(/^\| (read from|tell|get from) k8sd \|.*/gm)?.join("\n");
+    for (const [name, words] of Object.entries(documented)) expect(table, name).toContain(words);
   });
 
   test.each(rows.filter(([, { access }]) => access !== "anyone"))("%s admits only its callers", async (_name, spec) => {
