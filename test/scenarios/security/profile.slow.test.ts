@@ -6,6 +6,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { fieldOf, startPod } from "../membership/join/pods.ts";
+import { createCanary, expectEncrypted, filesWith } from "../secrets/canary.ts";
 import { auditLog, securityCheck } from "./check.ts";
 import { endOf, fillMemory } from "./fill-memory.ts";
 
@@ -52,6 +53,12 @@ describe.skipIf(reason !== undefined)("a hardened node", () => {
     };
     // A new node reports its state for a while.
     await expect.poll(entriesOfOneMinute, { timeout: 200_000 }).toBe("");
+  });
+
+  test("has no Secret in plain text in the files of its etcd", async () => {
+    await createCanary(host, "canary");
+    await expectEncrypted(host, "canary");
+    expect(await filesWith(host, "/registry/secrets/default/canary")).toContain("/etcd/data/");
   });
 
   test("passes all scored checks after the printed commands, and still runs Pods", async () => {

@@ -6,6 +6,7 @@ import type { Host, HostSnapshot } from "../../../hosts/types.ts";
 import { createNode } from "../../../node.ts";
 import { stagedForTests } from "../../../stage.ts";
 import { expectClean, failedBootstrap } from "../../membership/failed-bootstrap/attempt.ts";
+import { canary, createCanary, expectReadable } from "../../secrets/canary.ts";
 import { externalEtcdConfig, externalEtcdctl, externalUrls, startExternalEtcd } from "./etcd-server.ts";
 
 const reason = hostsUnavailable();
@@ -60,6 +61,17 @@ describe.skipIf(reason !== undefined)("a node with an external etcd", () => {
     ).toContain("kept");
     const units = await host.run("systemctl", "list-units", "--state=active", "--plain", "--no-legend");
     expect(units.stdout).not.toMatch(/k8s[.-](etcd|k8s-datastore)/);
+  });
+
+  test("stores no Secret in plain text in the files of this etcd", async () => {
+    await createCanary(host, "canary");
+    await expectReadable(host, "canary");
+    const key = "/registry/secrets/default/canary";
+    const { stdout } = await host.run(...externalEtcdctl, "get", key, "--print-value-only");
+    expect(stdout.slice(0, 64)).toContain("k8s:enc:secretbox:v1:");
+    const search = (text: string) => host.tryRun(["grep", "-rlF", text, "/external-etcd/data"]);
+    expect(await search(key)).toMatchObject({ exitCode: 0 });
+    expect(await search(canary)).toMatchObject({ exitCode: 1, stdout: "" });
   });
 
   test("becomes ready again after an outage of etcd", async () => {
