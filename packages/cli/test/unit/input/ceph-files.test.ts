@@ -38,6 +38,14 @@ describe("Ceph's files", () => {
     expect(readCeph(conf(line), keyring())).toEqual({ fsid, monitors, user: "admin", key });
   });
 
+  test.each([
+    ["a comment after the first [global]", `[global] # the cluster\nfsid = ${fsid}\nmon_host = a`],
+    ["a [global] that is commented out", `# [global]\n; mon_host = b\n[global]\nfsid = ${fsid}\nmon_host = a`],
+    ["a second [global]", `[global]\nfsid = ${fsid}\n[osd]\nmon_host = b\n[global]\nmon_host = a`],
+  ])("may have %s", (_what, text) => {
+    expect(readCeph({ path: "ceph.conf", text }, keyring())).toMatchObject({ fsid, monitors: ["a:6789"] });
+  });
+
   test("may have a keyring that was copied from a terminal", () => {
     const text = `exported keyring for client.k8s\n[client.k8s] # volumes\n\tkey = "${key}"`;
     expect(readCeph(conf("mon_host = a"), keyring(text))).toMatchObject({ user: "k8s", key });

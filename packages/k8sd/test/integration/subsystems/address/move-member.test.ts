@@ -8,6 +8,7 @@ import { certifyKey } from "../../../../src/core/pki/certificate.ts";
 import { generateKey } from "../../../../src/core/pki/keys.ts";
 import { createMoves, type MovesDeps } from "../../../../src/subsystems/address/move-member.ts";
 import { publishServedNames } from "../../../../src/subsystems/certificates/publish-served-names.ts";
+import { createMembers, type MembersDeps } from "../../../../src/subsystems/membership/join/admit-member.ts";
 import { keyPair } from "../../core/http/fixtures.ts";
 import { freePort } from "../membership/join/nodes.ts";
 import {
@@ -33,14 +34,16 @@ afterAll(async () => {
   await folder[Symbol.asyncDispose]();
 });
 
-async function movesOf() {
+async function depsOf() {
   const paths = createPaths({ root: folder.path, snap: folder.path, snapCommon: folder.path });
   await mkdir(paths.pki, { recursive: true });
   await writeFile(join(paths.pki, "apiserver.crt"), keyPair("kubernetes").cert);
   const contact = (id: string) => cluster.contacts.get(id) ?? "unknown";
   const connections = () => ({ datastore: async () => one.datastore });
-  return createMoves({ paths, connections, audit: one.audit, contact, now: cluster.now } as unknown as MovesDeps);
+  return { paths, connections, audit: one.audit, contact, now: cluster.now };
 }
+
+const movesOf = async () => createMoves((await depsOf()) as unknown as MovesDeps);
 
 async function aWorker(name: string, address: string) {
   const key = Buffer.from(name.padEnd(32, ".")).toString("hex");
@@ -53,20 +56,37 @@ async function aWorker(name: string, address: string) {
   return { id: member.id, key };
 }
 
+/** Another control plane has this address in its certificate, as with `extra-sans` in its join file. */
+async function serveElsewhere(address: string): Promise<void> {
+  const paths = createPaths({ root: join(folder.path, "other"), snap: folder.path, snapCommon: folder.path });
+  const names = { dns: [], ip: [address] };
+  await mkdir(paths.pki, { recursive: true });
+  const certificate = certifyKey({ subject: { commonName: "api" }, names, usages: ["server"] }, generateKey());
+  await writeFile(join(paths.pki, "apiserver.crt"), certificate);
+  const other = { nodeId: "founder", spec: { paths, addresses: [] }, config: { apiserver: {} } };
+  await publishServedNames(
+    () => other as never,
+    async () => one.datastore,
+  ).reconcile(signal());
+}
+
+test("a new worker cannot join with an address that only another control plane has in its certificate", async () => {
+  const tokens = { admission: one.admission, check: one.tokens.check };
+  const members = createMembers({ ...(await depsOf()), tokens, interfaces: () => [] } as unknown as MembersDeps);
+  await serveElsewhere("10.0.0.101");
+  const { secret } = await one.tokens.create(anOrder(), root, signal());
+  const at = { addresses: ["10.0.0.101"], "k8sd-address": "10.0.0.101:6400" };
+  const request = { ...at, secret, name: "d", role: "worker" as const, versions: {}, requests: {} };
+  const caller = { key: "ab".repeat(32), source: "10.0.0.101" };
+  await expect(members.reserve(request, caller, signal())).rejects.toThrow("the API server uses 10.0.0.101");
+  expect(await one.ledger.member(nodeIdOf(caller.key), signal())).toBeUndefined();
+});
+
 describe("workers whose addresses have changed", () => {
   test("cannot take an address that only another control plane has in its certificate", async () => {
     const moves = await movesOf();
     const { key } = await aWorker("c", "10.0.0.13");
-    const paths = createPaths({ root: join(folder.path, "other"), snap: folder.path, snapCommon: folder.path });
-    const names = { dns: [], ip: ["10.0.0.100"] };
-    await mkdir(paths.pki, { recursive: true });
-    const certificate = certifyKey({ subject: { commonName: "api" }, names, usages: ["server"] }, generateKey());
-    await writeFile(join(paths.pki, "apiserver.crt"), certificate);
-    const other = { nodeId: "founder", spec: { paths, addresses: [] }, config: { apiserver: {} } };
-    await publishServedNames(
-      () => other as never,
-      async () => one.datastore,
-    ).reconcile(signal());
+    await serveElsewhere("10.0.0.100");
     const request = { addresses: ["10.0.0.100"], "k8sd-address": "10.0.0.100:6400", requests: {} };
     await expect(moves.move(request, { key, source: "10.0.0.100" }, signal())).rejects.toThrow(
       "the API server uses 10.0.0.100",

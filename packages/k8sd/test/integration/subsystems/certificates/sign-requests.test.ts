@@ -3,6 +3,7 @@ import { pino } from "pino";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { createKubeClient, type KubeClient } from "../../../../src/core/kube/kube-client.ts";
 import { certificateSigningRequests, events } from "../../../../src/core/kube/resources.ts";
+import { nodeIdOf } from "../../../../src/core/node/key.ts";
 import { completeNodePki } from "../../../../src/core/node/pki.ts";
 import { readFacts } from "../../../../src/core/pki/certificate-facts.ts";
 import { createCsr } from "../../../../src/core/pki/csr.ts";
@@ -14,6 +15,10 @@ import {
 } from "../../../../src/core/secrets/cluster-secrets.ts";
 import { createSealFile } from "../../../../src/core/secrets/seal.ts";
 import { approveRequests } from "../../../../src/subsystems/certificates/approve.ts";
+import {
+  createWorkerSigning,
+  type WorkerSigningDeps,
+} from "../../../../src/subsystems/certificates/sign-for-worker.ts";
 import { type RequestSignerDeps, signRequests } from "../../../../src/subsystems/certificates/sign-requests.ts";
 import { aBootstrapInput } from "../../../support/bootstrap-input.ts";
 import { createTestHost, type TestHost } from "../../../support/fake-host.ts";
@@ -48,12 +53,19 @@ afterEach(async () => {
   await api[Symbol.asyncDispose]();
 });
 
-const members = [
-  { id: "w1-id", name: "w1", role: "worker", state: "active", addresses: ["10.0.0.2"], k8sdAddress: "10.0.0.2:6400" },
-];
+const key = "ab".repeat(32);
+const w1 = {
+  id: nodeIdOf(key),
+  publicKeyFingerprint: key,
+  name: "w1",
+  role: "worker",
+  state: "active",
+  addresses: ["10.0.0.2"],
+  k8sdAddress: "10.0.0.2:6400",
+};
 
 /** Creates a request of the node w1, and answers as the signer does with this configuration. */
-async function answerTo(spec: object, conditions: readonly object[], annotations = {}) {
+async function answerTo(spec: object, conditions: readonly object[], annotations = {}, members = [w1]) {
   const subject = { commonName: "system:node:w1", organization: "system:nodes" };
   const csr = createCsr(subject, { dns: ["w1"], ip: ["10.0.0.2"] }, generateKey());
   const request = {
@@ -109,7 +121,7 @@ test("Cluster API can approve the requests of a worker by their seed", async () 
 
 test("says that a CA of the user has to sign", async () => {
   const seal = await createSealFile(host.paths.sealKey)();
-  const { "ca-key": key } = await readClusterSecrets(host.paths, seal);
+  const { "ca-key": caKey } = await readClusterSecrets(host.paths, seal);
   await changeClusterSecrets(host.paths, seal, (known) => ({ ...known, "ca-key": "" }));
   const status = await answerTo({}, [], auto);
   const admin = createCsr(
@@ -118,7 +130,7 @@ test("says that a CA of the user has to sign", async () => {
     generateKey(),
   );
   const refused = await answerTo({ request: btoa(admin) }, [], auto);
-  await changeClusterSecrets(host.paths, seal, (known) => ({ ...known, "ca-key": key }));
+  await changeClusterSecrets(host.paths, seal, (known) => ({ ...known, "ca-key": caKey }));
   expect(refused?.conditions).toMatchObject([{ type: "Denied" }]);
   expect(status?.conditions).toMatchObject([{ type: "Approved" }, { type: "Failed", reason: "MissingCAKey" }]);
 });
@@ -158,3 +170,29 @@ test.each([
     involvedObject: { kind: "CertificateSigningRequest", name: "r1" },
   });
 });
+
+test.each([
+  ["a control plane", [w1, { ...w1, id: "n2", name: "n2", role: "control-plane" }], "cannot use the address of n2"],
+  ["the Service kubernetes", [{ ...w1, addresses: ["10.0.0.2", "10.152.183.1"] }], "the API server uses 10.152.183.1"],
+])(
+  "refuses the request and the renewal of a worker that is recorded with the address of %s",
+  async (_whose, members, reason) => {
+    const message = expect.stringContaining(reason);
+    expect(await answerTo({}, approved, {}, members)).toEqual({
+      conditions: [...approved, { type: "Failed", status: "True", reason: "K8sdDeny", message }],
+    });
+    const subject = { commonName: "system:node:w1", organization: "system:nodes" };
+    const kubelet = createCsr(subject, { dns: ["w1"], ip: [] }, generateKey());
+    const renew = (recorded: readonly object[]) =>
+      createWorkerSigning({
+        paths: host.paths,
+        seal: createSealFile(host.paths.sealKey),
+        now: Date.now,
+        member: () => ({ node }),
+        roster: { members: () => recorded },
+        audit: { record: () => {} },
+      } as unknown as WorkerSigningDeps)({ requests: { kubelet } }, { key, source: "10.0.0.2" });
+    await expect(renew(members)).rejects.toThrow(reason);
+    expect((await renew([w1])).pki).toHaveProperty("kubelet-crt");
+  },
+);
