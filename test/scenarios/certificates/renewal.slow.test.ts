@@ -97,8 +97,8 @@ describe.skipIf(reason !== undefined)("certificates that live for two minutes", 
         .poll(async () => new Set(await served(host, port, file)).size, { timeout: 90_000, message: `${port}` })
         .toBe(1);
     }
-    // kube-apiserver calls kubelet with a renewed certificate.
-    expect(await kubectl(founder, "exec", "talker", "--", "hostname")).toBe("talker\n");
+    // kube-apiserver calls kubelet with a renewed certificate. kubelet restarts after each of its own renewals.
+    await expect.poll(() => kubectl(founder, "exec", "talker", "--", "hostname"), { interval: 2_000 }).toBe("talker\n");
     await becomesReady(founder);
     await kubectl(founder, "wait", "node/w1", "--for=condition=Ready", "--timeout=60s");
   });
