@@ -13,10 +13,11 @@ export async function fillMemory(host: NodeHost, name: string, pace: "leak" | "b
   const allocatable = await kubectl(host, "get", "nodes", "-o", "jsonpath={.items[0].status.allocatable.memory}");
   const mebibytes = Number.parseInt(allocatable, 10) / (allocatable.endsWith("Mi") ? 1 : 1024);
   const blocks = Math.floor((mebibytes - 100) / 32);
+  // One tail of BusyBox takes at most 2 GiB.
   const script =
     pace === "leak"
       ? `${take}; for block in $(seq ${blocks}); do take 32; sleep 1; done; while :; do take 6; sleep 2; done`
-      : "exec tail /dev/zero";
+      : "tail /dev/zero & exec tail /dev/zero";
   await kubectl(host, "wait", "serviceaccount/default", "--for=create", "--timeout=110s");
   const options = [`--image=${webImage}`, "--image-pull-policy=Never", "--restart=Never"];
   await kubectl(host, "run", name, ...options, "--command", "--", "sh", "-c", script);
@@ -28,5 +29,6 @@ export async function endOf(host: NodeHost, name: string): Promise<string> {
   const reasons = `jsonpath={.status.reason} {${end}.reason} {${end}.exitCode}`;
   const found = (await kubectl(host, "get", "pod", name, "-o", reasons)).trim();
   // Under load, containerd can see the SIGKILL before the kernel's OOM event.
-  return found === "Error 137" ? "OOMKilled" : (found.split(" ")[0] ?? "");
+  if (found.startsWith("Error")) return found === "Error 137" ? "OOMKilled" : found;
+  return found.split(" ")[0] ?? "";
 }
