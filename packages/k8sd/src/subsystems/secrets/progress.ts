@@ -46,7 +46,7 @@ export const controlPlanesOf = (members: readonly MemberRecord[]): readonly Memb
 
 function neededStage({ phase }: EncryptionKeys, isOn: boolean): Stage {
   if (phase === "erase") return "erased";
-  // An only kube-apiserver also has to load the key first, because a control plane that joins encrypts with it at once.
+  // Even a single kube-apiserver has to load the key first, because a control plane that joins encrypts with it at once.
   return phase === "read" && !isOn ? "stored" : "loaded";
 }
 

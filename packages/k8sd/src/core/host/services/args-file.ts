@@ -44,12 +44,7 @@ function commentAt(line: string): number | undefined {
 
 /** Values by flag; undefined for a flag without a value. The last line of a flag wins, as in the programs themselves. */
 export function parseArgs(text: string): ReadonlyMap<string, string | undefined> {
-  const args = new Map<string, string | undefined>();
-  for (const line of splitLines(text)) {
-    const parsed = parseArgLine(line);
-    if (parsed !== undefined) args.set(parsed.key, parsed.value);
-  }
-  return args;
+  return new Map(listArgs(text).map(({ key, value }) => [key, value]));
 }
 
 /** All arguments in their order, also those of a flag with several lines. */
