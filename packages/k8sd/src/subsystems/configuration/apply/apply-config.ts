@@ -210,6 +210,9 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
         await tellEdits(after);
         notices.set("ConfigurationApplied", refused && noticeOf({ kind: "refused", refused }, node.name));
         looked = { config: latest, at: performance.now() };
+        await turn.finish(datastore, node, signal).catch((error: unknown) => {
+          log.debug({ error: errorText(error) }, "Cannot end the turn; retrying later");
+        });
         return lookMs;
       }
       try {

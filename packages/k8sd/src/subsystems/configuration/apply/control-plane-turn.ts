@@ -8,6 +8,7 @@ import { createUpgradeRecords } from "../../../core/ledger/upgrade-records.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import type { ServiceChange } from "../../../core/node/service-changes.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
+import { createConfigTrial } from "./config-trial.ts";
 
 export interface UpdateTurnDeps {
   readonly members: () => readonly Pick<KnownMember, "id" | "name" | "role" | "state" | "addresses">[];
@@ -34,11 +35,21 @@ const ofEveryCall: ReadonlySet<string> = new Set(["k8s-datastore", "etcd", "kube
 
 const readyMs = 3_000;
 
+function isOf<T extends ConfigVersion>({ revision, version }: ConfigVersion, record: T | undefined): record is T {
+  return record?.revision === revision && record.version === version;
+}
+
 /**
  * Control planes change their services one at a time, and the API server or its datastore only while the API servers of the others are ready. A configuration
  * that failed on one of them is not tried on the next.
  */
 export function createUpdateTurn({ members }: UpdateTurnDeps) {
+  /** True at the start, because a crash may have left a trial. */
+  let mayHaveTrial = true;
+
+  const othersOf = (node: LocalNode) =>
+    members().filter(({ id, role, state }) => id !== node.nodeId && role === "control-plane" && state === "active");
+
   const problemAt = (node: LocalNode, address: string, signal: AbortSignal): Promise<string | undefined> =>
     isApiServerReady(node.spec, address, withDeadline(signal, readyMs)).then(() => undefined, errorText);
 
@@ -47,10 +58,7 @@ export function createUpdateTurn({ members }: UpdateTurnDeps) {
     // Restarting an API server that is down takes nothing away. Restarting an etcd member could.
     const { datastore, loopback } = node.spec;
     if (datastore.engine === "external" && (await problemAt(node, loopback, signal)) !== undefined) return undefined;
-    const others = members().filter(
-      ({ id, role, state }) => id !== node.nodeId && role === "control-plane" && state === "active",
-    );
-    for (const { name, addresses } of others) {
+    for (const { name, addresses } of othersOf(node)) {
       const reason = await problemAt(node, addresses[0] ?? "", signal);
       if (reason !== undefined) return `the API server of ${name} is not ready: ${reason}`;
     }
@@ -64,17 +72,30 @@ export function createUpdateTurn({ members }: UpdateTurnDeps) {
     return other && `${other.name} installs its release`;
   }
 
+  async function findTrial(datastore: Datastore, node: LocalNode, version: ConfigVersion, signal: AbortSignal) {
+    const trial = await createConfigTrial(datastore).read(signal);
+    const isOpen = isOf(version, trial) && othersOf(node).some(({ name }) => name === trial.node);
+    return isOpen ? `${trial.node} is still trying it` : undefined;
+  }
+
   const refusedOf = async (
     datastore: Datastore,
     version: ConfigVersion,
     signal: AbortSignal,
   ): Promise<RefusedConfig | undefined> => {
     const known = await createRefusedConfig(datastore).read(signal);
-    return known?.revision === version.revision && known.version === version.version ? known : undefined;
+    return isOf(version, known) ? known : undefined;
   };
 
   return {
     refusedOf,
+
+    /** Lets the other control planes continue, once this one has nothing left to change. */
+    finish: async (datastore: () => Promise<Datastore>, node: LocalNode, signal: AbortSignal): Promise<void> => {
+      if (!mayHaveTrial || node.role !== "control-plane" || othersOf(node).length === 0) return;
+      await createConfigTrial(await datastore()).end(node.name, withDeadline(signal, readyMs));
+      mayHaveTrial = false;
+    },
 
     /**
      * Throws kind "conflict" while another control plane has its turn.
@@ -87,17 +108,23 @@ export function createUpdateTurn({ members }: UpdateTurnDeps) {
       signal: AbortSignal,
     ): Promise<TurnOutcome> => {
       return withClusterLock(datastore, { name: "update", signal, waitMs: 0 }, async () => {
+        const interrupts = changes.some(({ service }) => ofEveryCall.has(service));
+        const isTrial = interrupts && version !== undefined && othersOf(node).length > 0;
+        // Read before the refusal, which a node writes before it ends its trial.
+        const trying = isTrial ? await findTrial(datastore, node, version, signal) : undefined;
         const known = version && (await refusedOf(datastore, version, signal));
         if (known !== undefined) return { kind: "refused", refused: known };
-        const interrupts = changes.some(({ service }) => ofEveryCall.has(service));
         const unwell = interrupts
-          ? ((await findInstallation(datastore, node, signal)) ?? (await findUnwell(node, signal)))
+          ? (trying ?? (await findInstallation(datastore, node, signal)) ?? (await findUnwell(node, signal)))
           : undefined;
         if (unwell !== undefined) return { kind: "waiting", reason: unwell };
+        if (isTrial) {
+          mayHaveTrial = true;
+          await createConfigTrial(datastore).begin({ ...version, node: node.name }, signal);
+        }
         const reason = await update();
         if (reason === undefined || version === undefined) return { kind: "done" };
         const refused = { ...version, node: node.name, reason };
-        // Written while the lock is held, so that the next control plane reads it.
         await createRefusedConfig(datastore).write(refused, signal);
         return { kind: "refused", refused };
       });
