@@ -50,7 +50,7 @@ export interface Detector {
   setMembers(members: Iterable<ExpectedNode>): void;
   receive(from: NodeId, message: DetectorMessage): void;
   view(): ReadonlyMap<NodeId, Liveness>;
-  /** All other nodes that are neither dead nor left. */
+  /** All other nodes that are neither dead nor left, and that this node can connect to. */
   live(): readonly NodeId[];
   /** Probes a node immediately, for example because its connection closed. */
   hint(id: NodeId): void;
@@ -82,12 +82,17 @@ export function createDetector(
   let leaveNotice: LeaveNotice | undefined;
   let started = false;
 
+  const canConnect = (a: NodeId, b: NodeId): boolean => sender.canConnect?.(a, b) ?? true;
+  /** The live nodes that get this node's messages. */
+  const inReach = (): readonly NodeId[] =>
+    sender.canConnect === undefined ? table.live() : table.live().filter((id) => canConnect(self, id));
+
   const gossip = createGossip(options, {
     timers,
     random,
     sender,
     broadcasts,
-    live: () => table.live(),
+    live: inReach,
     awareness: () => prober.awareness,
     send: (to) => send(to, options.updatesPerGossip, (from) => ({ type: "gossip", ...from })),
   });
@@ -98,6 +103,8 @@ export function createDetector(
     timers,
     table,
     sender,
+    isInReach: (id) => canConnect(self, id),
+    helpersFor: (target) => inReach().filter((id) => id !== target && canConnect(id, target)),
     sendPing: (to, seq) =>
       send(to, options.updatesPerProbe, (from) => ({ type: "ping", ...from, seq, head: deps.head() })),
     sendPingRequest: (helper, target, seq) =>
@@ -283,7 +290,7 @@ export function createDetector(
   }
 
   function syncTick(): void {
-    const [to] = sampleConnected(table.live(), 1, sender, random);
+    const [to] = sampleConnected(inReach(), 1, sender, random);
     if (to !== undefined) sync(to);
     timers.after(options.syncIntervalMs * (0.5 + random.next()), syncTick);
   }
@@ -316,7 +323,7 @@ export function createDetector(
     },
     receive,
     view: () => new Map([...table.entries()].map((entry) => [entry.id, livenessOf(entry)])),
-    live: () => table.live(),
+    live: inReach,
     hint: (id) => {
       const state = table.get(id)?.state;
       if (id !== self && (state === "alive" || state === "suspect")) prober.probe(id);
@@ -326,7 +333,7 @@ export function createDetector(
       leaveNotice = createLeaveNotice(options, {
         timers,
         random,
-        live: () => table.live(),
+        live: inReach,
         // Queues the update again, because earlier messages may all have gone to nodes that do not answer.
         notify: (id) => {
           broadcasts.add({ id: self, state: "left", incarnation: me.incarnation });

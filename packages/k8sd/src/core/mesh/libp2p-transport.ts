@@ -11,6 +11,7 @@ import { createFrameReader, frame } from "./frames.ts";
 import type { MeshIdentity } from "./identity.ts";
 import { listenMultiaddr, type Resolve, resolveAddresses } from "./multiaddrs.ts";
 import { classify, type DialPhase, type Problem } from "./reachability.ts";
+import { streamDuplex } from "./stream-duplex.ts";
 import { type MeshCertificate, meshTls } from "./tls-encrypter.ts";
 import type { Transport, TransportDeps } from "./transport.ts";
 
@@ -35,6 +36,9 @@ export interface Libp2pDeps extends TransportDeps {
 const deadlines = { connect: 4_000, addressDial: 1_500, upgrade: 3_000, stop: 3_000 } as const;
 const protocol = "/k8sd/mesh/1";
 const linksProtocol = "/k8sd/links/1";
+const pipeProtocol = "/k8sd/pipe/1";
+/** Each `kubectl exec` and `port-forward` takes a pipe. */
+const pipeLimits = { maxInboundStreams: 256, maxOutboundStreams: 256 } as const;
 /** Above this, libp2p closes the least used connections. They are opened again when needed. */
 const maxConnections = 400;
 /** A peer normally opens one stream, and another one if it lost the first without our noticing. */
@@ -142,11 +146,13 @@ export async function createLibp2pTransport(options: Libp2pOptions, deps: Libp2p
     return peer;
   }
 
+  const openConnections = (id: string): readonly Connection[] =>
+    node.getConnections(peerIdFromString(id)).filter(({ status }) => status === "open");
+
   async function openStream(id: string, signal: AbortSignal): Promise<Stream> {
     let phase: DialPhase = "resolve";
     try {
-      const peerId = peerIdFromString(id);
-      let [connection]: (Connection | undefined)[] = node.getConnections(peerId).filter((c) => c.status === "open");
+      let [connection] = openConnections(id);
       if (connection === undefined) {
         const addresses = await resolveAddresses(deps.addressesOf(id), id, deps.resolve, signal);
         phase = "dial";
@@ -209,6 +215,9 @@ export async function createLibp2pTransport(options: Libp2pOptions, deps: Libp2p
 
   await node.handle(protocol, onStream, { maxInboundStreams: maxStreams, maxOutboundStreams: maxStreams });
   await node.handle(linksProtocol, answerLinks, { maxInboundStreams: maxStreams, maxOutboundStreams: maxStreams });
+  const onPipe = (stream: Stream, { remotePeer }: Connection): void =>
+    deps.onPipe(remotePeer.toString(), streamDuplex(stream));
+  await node.handle(pipeProtocol, onPipe, pipeLimits);
   const { pubsub } = node.services;
   pubsub.topicValidators.set(topic, (from, { data }) => {
     if (!deps.acceptsBroadcast(data)) return TopicValidatorResult.Reject;
@@ -216,6 +225,14 @@ export async function createLibp2pTransport(options: Libp2pOptions, deps: Libp2p
     return TopicValidatorResult.Accept;
   });
   pubsub.subscribe(topic);
+  node.addEventListener("connection:open", ({ detail }) => {
+    if (!deps.isInboundOnly(detail.remotePeer.toString())) return;
+    // After a change of the peer's public address, nothing else ends the earlier connection.
+    for (const other of node.getConnections(detail.remotePeer)) {
+      if (other.id !== detail.id) other.abort(new Error("the peer has connected again"));
+    }
+    peerOf(detail.remotePeer.toString()).retryAt = 0;
+  });
   node.addEventListener("peer:connect", ({ detail }) => connected.add(detail.toString()));
   node.addEventListener("peer:disconnect", ({ detail }) => {
     connected.delete(detail.toString());
@@ -255,7 +272,7 @@ export async function createLibp2pTransport(options: Libp2pOptions, deps: Libp2p
       return peer.problem;
     },
     askLinks: async (id, signal) => {
-      const connection = node.getConnections(peerIdFromString(id)).find(({ status }) => status === "open");
+      const [connection] = openConnections(id);
       if (connection === undefined) return undefined;
       const deadline = AbortSignal.any([signal, stopping.signal]);
       try {
@@ -263,6 +280,15 @@ export async function createLibp2pTransport(options: Libp2pOptions, deps: Libp2p
       } catch {
         return undefined;
       }
+    },
+    dialedAddress: (id) =>
+      openConnections(id)
+        .find(({ direction }) => direction === "outbound")
+        ?.remoteAddr.getComponents()[0]?.value,
+    openPipe: async (id, signal) => {
+      const [connection] = openConnections(id);
+      if (connection === undefined) throw new Error("the node is not connected");
+      return streamDuplex(await connection.newStream(pipeProtocol, { signal, ...pipeLimits }));
     },
     reset: (id) => {
       const peer = peerOf(id);

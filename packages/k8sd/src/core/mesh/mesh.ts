@@ -1,5 +1,6 @@
 import type { KeyObject } from "node:crypto";
 import { lookup } from "node:dns/promises";
+import type { Duplex } from "node:stream";
 import { sleep } from "@k8sd/lib/wait.ts";
 import type { PeerCache } from "./address-book.ts";
 import { createSystemClock, systemRandom } from "./clock-and-random.ts";
@@ -14,6 +15,7 @@ import { decodeLinks, encodeLinks, type Link, linkTo, type NodeLinks } from "./l
 import type { Liveness } from "./member-table.ts";
 import type { LedgerEntry } from "./messages.ts";
 import type { Resolve } from "./multiaddrs.ts";
+import { canConnect, type NatRole } from "./nat.ts";
 import type { PeerReport, Problem } from "./reachability.ts";
 import { type LedgerRevision, type ReplicaOptions, type ReplicaStore, replicaDefaults } from "./replica.ts";
 import { createAuthority } from "./signed-heads.ts";
@@ -23,7 +25,7 @@ import type { Head, MeshClock, NodeId, Random } from "./types.ts";
 import { WireError } from "./wire.ts";
 
 /** A node of the ledger. */
-export interface MeshMember extends CoreMember {
+export interface MeshMember extends CoreMember, NatRole {
   /** The libp2p peer ID, which the node registered when it joined. */
   readonly peerId: string;
   /** True for control planes, which may sign ledger revisions. */
@@ -52,6 +54,8 @@ export interface MeshDeps {
   readonly clock?: MeshClock;
   readonly random?: Random;
   readonly resolve?: Resolve;
+  /** On a node behind NAT: takes a stream that a relay has opened. */
+  readonly onPipe?: (pipe: Duplex) => void;
 }
 
 /**
@@ -89,6 +93,10 @@ export interface Mesh {
   report(signal: AbortSignal): Promise<readonly PeerReport[]>;
   /** The links of this node and of the connected ones. */
   links(signal: AbortSignal): Promise<readonly NodeLinks[]>;
+  /** The IP address at which this node has connected to another; undefined without such a connection. */
+  dialedAddress(id: NodeId): string | undefined;
+  /** On a relay: opens a stream of bytes to a node behind NAT. */
+  openPipe(id: NodeId, signal: AbortSignal): Promise<Duplex>;
 }
 
 /** A reader that is further behind should use `view`. */
@@ -97,6 +105,9 @@ const feedLimit = 4_096;
 const diagnoseMs = 3_000;
 /** Nodes that answer later are left out. */
 const askLinksMs = 1_000;
+/** A node behind NAT checks its connections this often, because the relays cannot connect to it. */
+const callRelaysMs = 1_000;
+const callMs = 4_000;
 /** In a large cluster, some nodes were not probed yet. A report first probes up to this many and waits for them. */
 const measured = { peers: 64, waitMs: 1_000, pollMs: 20 } as const;
 
@@ -113,6 +124,13 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
   let starting: Promise<void> | undefined;
   let stopped = false;
   let core: Core | undefined;
+  let cancelCall: (() => void) | undefined;
+
+  const memberOf = (peerId: string): MeshMember | undefined => members.get(idOfPeer.get(peerId) ?? "");
+  const isBehindNat = (): boolean => members.get(options.self)?.nat === "behind";
+  const isInReach = (member: MeshMember): boolean =>
+    canConnect(members.get(options.self), member) &&
+    (member.nat !== "behind" || transport?.connected(member.peerId) === true);
 
   const authority = createAuthority(
     { self: options.self, clusterId: options.clusterId },
@@ -138,6 +156,11 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
           const id = idOfPeer.get(peerId);
           if (id !== undefined) core?.detector.hint(id);
         },
+        isInboundOnly: (peerId) => memberOf(peerId)?.nat === "behind",
+        onPipe: (peerId, pipe) => {
+          if (isBehindNat() && memberOf(peerId)?.author === true && deps.onPipe !== undefined) deps.onPipe(pipe);
+          else pipe.destroy();
+        },
         links: () => encodeLinks(ownLinks()),
       },
     );
@@ -158,9 +181,10 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
         sender: {
           send: (to, message) => {
             const member = members.get(to);
-            if (member !== undefined) transport?.send(member.peerId, message);
+            if (member !== undefined && isInReach(member)) transport?.send(member.peerId, message);
           },
           connected: (ids) => ids.filter((id) => transport?.connected(members.get(id)?.peerId ?? "")),
+          canConnect: (a, b) => canConnect(members.get(a), members.get(b)),
         },
         broadcast: (message) => transport?.broadcast(message),
         onLiveness: (change) => liveness.push(change),
@@ -172,7 +196,22 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
       },
     );
     core.setMembers([...members.values()]);
-    if (!stopped) core.detector.start();
+    if (stopped) return;
+    core.detector.start();
+    scheduleCalls(0);
+  }
+
+  function scheduleCalls(delayMs: number): void {
+    cancelCall = !stopped && isBehindNat() ? clock.after(delayMs, callRelays) : undefined;
+  }
+
+  /** Also calls relays that have left, which the detector does not probe. */
+  function callRelays(): void {
+    const relays = [...members.values()].filter(({ nat }) => nat === "relay");
+    const calls = relays.map(({ id, peerId }) =>
+      transport?.connected(peerId) ? core?.detector.hint(id) : transport?.diagnose(peerId, AbortSignal.timeout(callMs)),
+    );
+    void Promise.allSettled(calls).then(() => scheduleCalls(callRelaysMs));
   }
 
   function running(): Core {
@@ -182,10 +221,10 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
 
   async function measureSome(signal: AbortSignal): Promise<void> {
     const { detector } = running();
-    const unmeasured = () =>
-      [...detector.view()].flatMap(([id, { state, rttMs }]) =>
-        id !== options.self && state === "alive" && rttMs === undefined ? [id] : [],
-      );
+    const unmeasured = () => {
+      const view = detector.view();
+      return detector.live().filter((id) => view.get(id)?.state === "alive" && view.get(id)?.rttMs === undefined);
+    };
     const wanted = new Set(unmeasured().slice(0, measured.peers));
     for (const id of wanted) detector.hint(id);
     const until = clock.monotonic() + measured.waitMs;
@@ -221,6 +260,11 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
     const { peerId } = member;
     const facts = { id, peerId, addresses: running().book.of(id), ...state };
     const fine = state.state === "alive" || state.state === "left";
+    if (!isInReach(member)) {
+      const at = clock.wallTime();
+      const detail = "no connection through NAT to a control plane";
+      return { ...facts, connected: false, ...(!fine && { problem: { reason: "tcp", detail, at, since: at } }) };
+    }
     if (fine && transport.problem(peerId) === undefined) return { ...facts, connected: transport.connected(peerId) };
     const found = await transport.diagnose(peerId, signal);
     const connected = transport.connected(peerId);
@@ -241,6 +285,7 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
     },
     stop: async () => {
       stopped = true;
+      cancelCall?.();
       await starting?.catch(() => {
         // The caller of `start` gets this error.
       });
@@ -259,6 +304,7 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
         if (key !== undefined) authorKeys.set(member.id, key);
       }
       core?.setMembers(wanted);
+      if (core !== undefined && cancelCall === undefined) scheduleCalls(0);
       transport?.recheck().catch(() => {
         // Connections of other nodes may stay open: their messages are dropped.
       });
@@ -282,6 +328,15 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
       const others = [...members.values()].filter(({ id }) => id !== options.self);
       const told = await Promise.all(others.map((member) => linksOf(member, deadline)));
       return [{ from: options.self, links: ownLinks() }, ...told.flat()];
+    },
+    dialedAddress: (id) => {
+      const member = members.get(id);
+      return member && transport?.dialedAddress(member.peerId);
+    },
+    openPipe: async (id, signal) => {
+      const member = members.get(id);
+      if (member === undefined || transport === undefined) throw new Error("the node is not in the mesh");
+      return transport.openPipe(member.peerId, signal);
     },
   };
 }

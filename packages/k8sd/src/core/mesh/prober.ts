@@ -10,6 +10,10 @@ export interface ProberDeps {
   readonly timers: Timers;
   readonly table: MemberTable;
   readonly sender: Pick<Sender, "connected">;
+  /** False for a node that only indirect probes reach. */
+  isInReach(id: NodeId): boolean;
+  /** The nodes that can probe a target for this one. */
+  helpersFor(target: NodeId): readonly NodeId[];
   sendPing(to: NodeId, seq: number): void;
   sendPingRequest(helper: NodeId, target: NodeId, seq: number): void;
   sendNack(to: NodeId, seq: number): void;
@@ -96,7 +100,8 @@ export function createProber(options: DetectorOptions, deps: ProberDeps): Prober
   function probe(target: NodeId): void {
     const seq = nextSeq++;
     const period = options.probeIntervalMs * scale();
-    const direct = Math.min(options.directTimeoutMs * scale(), period / 2);
+    const isInReach = deps.isInReach(target);
+    const direct = isInReach ? Math.min(options.directTimeoutMs * scale(), period / 2) : 0;
     const running: Probe = {
       target,
       sentAt: clock.monotonic(),
@@ -105,7 +110,7 @@ export function createProber(options: DetectorOptions, deps: ProberDeps): Prober
       cancel: timers.after(direct, () => {
         // A dead node needs no indirect probes, because the result accuses no one.
         const dead = table.get(target)?.state === "dead";
-        const others = dead ? [] : table.live().filter((id) => id !== target);
+        const others = dead ? [] : deps.helpersFor(target);
         const helpers = sampleConnected(others, options.indirectProbes, sender, random);
         running.asked = helpers.length;
         for (const helper of helpers) {
@@ -121,7 +126,7 @@ export function createProber(options: DetectorOptions, deps: ProberDeps): Prober
       }),
     };
     probes.set(seq, running);
-    deps.sendPing(target, seq);
+    if (isInReach) deps.sendPing(target, seq);
   }
 
   return {

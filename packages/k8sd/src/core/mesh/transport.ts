@@ -1,3 +1,4 @@
+import type { Duplex } from "node:stream";
 import type { Problem } from "./reachability.ts";
 
 /** Sends messages between authenticated peers. */
@@ -13,6 +14,10 @@ export interface Transport {
   diagnose(peerId: string, signal: AbortSignal): Promise<Problem | undefined>;
   /** Asks a connected peer for its links. Undefined without an answer, such as from earlier versions. */
   askLinks(peerId: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /** The IP address at which this node has connected to a peer; undefined without such a connection. */
+  dialedAddress(peerId: string): string | undefined;
+  /** Opens a stream of bytes to a connected peer. */
+  openPipe(peerId: string, signal: AbortSignal): Promise<Duplex>;
   /** Closes all connections to a peer. The next message opens a new one. */
   reset(peerId: string): void;
   /** Closes connections to peers that are no longer admitted. */
@@ -29,6 +34,10 @@ export interface TransportDeps {
   /** Returns true if a broadcast should be forwarded and delivered. */
   acceptsBroadcast(message: Uint8Array): boolean;
   onDisconnect(peerId: string): void;
+  /** True for a peer that this node never dials. Its new connection replaces the earlier ones. */
+  isInboundOnly(peerId: string): boolean;
+  /** Takes a stream that a peer has opened with `openPipe`. */
+  onPipe(peerId: string, pipe: Duplex): void;
   /** The answer to a peer that asks for the links of this node. */
   links(): Uint8Array;
 }

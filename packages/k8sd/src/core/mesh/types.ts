@@ -24,6 +24,8 @@ export interface Sender {
   send(to: NodeId, message: Uint8Array): void;
   /** Returns those nodes to which a connection is open. */
   connected(ids: readonly NodeId[]): readonly NodeId[];
+  /** False for two nodes that can never exchange messages. Default: all can. */
+  canConnect?(a: NodeId, b: NodeId): boolean;
 }
 
 /** The version of a ledger copy. A recovery starts a new epoch, which is newer than all revisions of earlier epochs. */

@@ -1,4 +1,5 @@
 import { generateKeyPairSync, type KeyObject, randomUUID } from "node:crypto";
+import type { Duplex } from "node:stream";
 import type { PeerCache } from "../../../../src/core/mesh/address-book.ts";
 import type { DetectorOptions } from "../../../../src/core/mesh/detector-options.ts";
 import { meshIdentity } from "../../../../src/core/mesh/identity.ts";
@@ -32,6 +33,7 @@ export async function startNode(options: {
   port?: number;
   certificate?: (key: KeyObject) => MeshCertificate;
   detector?: Partial<DetectorOptions>;
+  onPipe?: (pipe: Duplex) => void;
 }): Promise<TestNode> {
   const id = options.like?.id ?? randomUUID();
   const key = options.like?.key ?? newKey("P-256");
@@ -46,7 +48,13 @@ export async function startNode(options: {
       port: options.port ?? 0,
       detector: { leaveDeadlineMs: 15_000, ...options.detector },
     },
-    { nodeKey: key, certificate: options.certificate?.(key) ?? createNodeKey(key).meshCertificate(), store, peers },
+    {
+      nodeKey: key,
+      certificate: options.certificate?.(key) ?? createNodeKey(key).meshCertificate(),
+      store,
+      peers,
+      ...(options.onPipe && { onPipe: options.onPipe }),
+    },
   );
   const member = { id, peerId: meshIdentity(key).peerId, author: options.author };
   await mesh.start();
