@@ -48,6 +48,10 @@ const fileKeys: Readonly<Record<Described, readonly [initial: unknown, meaning: 
   "secure-port": [apiserver.port, "port of kube-apiserver, and of its proxy on workers"],
   "disable-rbac": [false, "allow every authenticated request"],
   "disable-system-tuning": [false, "leave the kernel settings as they are"],
+  "public-address": [
+    "",
+    "[IP address or DNS name](../nodes.md#public-addresses) at which other networks reach the node",
+  ],
   "extra-sans": ["", "additional names and addresses in the node's certificates"],
   "extra-node-config-files": [
     "",

@@ -4,6 +4,8 @@ import { bounds, certificateRequests, meshPeer, nanoseconds, text, textList } fr
 export const setAddressRequest = z.strictObject({
   /** Address or CIDR, as in a bootstrap; "" keeps the current address. */
   address: text.default(""),
+  /** IP address or DNS name at which nodes in other networks reach this one; "" removes it. Absent keeps it. */
+  "public-address": text.optional(),
   /** New addresses of other nodes, by name. Needed when the nodes cannot reach each other any more. */
   peers: z
     .record(z.string().max(bounds.name), text)
@@ -18,6 +20,7 @@ export const setAddressResponse = z.object({
   /** `ip:port` of its k8sd. */
   address: z.string(),
   addresses: z.array(z.string()),
+  "public-address": z.string().optional(),
   /** By name of the other node: "" when it was informed, or the reason why it was not. */
   peers: z.record(z.string(), z.string()),
   /** How to restore the datastore's quorum; absent when there is a quorum. */
@@ -29,6 +32,8 @@ export type SetAddressResponse = z.infer<typeof setAddressResponse>;
 export const moveMemberRequest = z.strictObject({
   addresses: textList.min(1).max(4),
   "k8sd-address": text,
+  /** "" removes it. Absent keeps it. */
+  "public-address": text.optional(),
   "mesh-peer": meshPeer.optional(),
   requests: certificateRequests.default({}),
 });

@@ -31,6 +31,7 @@ export const bootstrapConfig = z.strictObject({
   "etcd-peer-key": secret,
   "etcd-apiserver-client-crt": secret,
   "etcd-apiserver-client-key": secret,
+  "public-address": text.optional(),
   "extra-sans": textList.optional(),
   "ca-crt": secret,
   "ca-key": secret,

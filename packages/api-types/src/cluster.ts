@@ -44,6 +44,7 @@ export const clusterStatus = z.object({
         role: z.enum(["control-plane", "worker"]),
         state: z.enum(["reserved", "joining", "active", "leaving"]),
         address: z.string(),
+        "public-address": z.string().optional(),
         /** Liveness of its k8sd according to the mesh; absent without a mesh. */
         liveness: liveness.optional(),
         /** Time of the last message from this node. */

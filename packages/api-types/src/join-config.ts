@@ -6,6 +6,7 @@ const secret = suppliedPem.optional();
 const flags = flagMap.optional();
 
 const everyNode = {
+  "public-address": text.optional(),
   "disable-system-tuning": z.boolean().optional(),
   "extra-node-config-files": mapOf(document).optional(),
   "extra-node-kube-proxy-args": flags,

@@ -11,6 +11,8 @@ export const member = z.object({
   addresses: z.array(z.string()),
   /** `ip:port` of its k8sd. */
   "k8sd-address": z.string(),
+  /** IP address or DNS name at which nodes in other networks reach it. */
+  "public-address": z.string().optional(),
   role: clusterRole,
   state: z.enum(["reserved", "joining", "active", "leaving", "removed"]),
   /** The node's ranges for Pod addresses. */
@@ -42,6 +44,7 @@ export const reserveRequest = z.strictObject({
   role: z.enum(["control-plane", "worker"]),
   addresses: textList.min(1).max(4),
   "k8sd-address": text,
+  "public-address": text.optional(),
   "mesh-peer": meshPeer.optional(),
   /** A part of the node's record, whose size the mesh limits. */
   versions: z
@@ -95,6 +98,8 @@ export type ReserveResponse = z.infer<typeof reserveResponse>;
 export const neededPort = z.object({
   node: z.string(),
   address: z.string(),
+  /** Further IP addresses or DNS names of the node. The port has to be open at one of them, or at `address`. */
+  fallbacks: z.array(z.string()).optional(),
   port: z.number(),
   program: z.string(),
   /** True when the answering control plane can connect to it, so that a refusal elsewhere comes from a firewall. */

@@ -157,17 +157,17 @@ export function createBackends(times: BackendTimes, deps: BackendsDeps) {
       endpoints.forEach(add);
     },
     /**
-     * Returns backends in the order in which to try them: live ones, live ones whose node is reported as away, failed ones. Among
-     * equals, those with the fewest connections are first, in rotation.
+     * Returns backends in the order in which to try them: live ones, live fallbacks, those whose node is reported as away, failed
+     * ones. Among equals, those with the fewest connections are first, in rotation.
      */
     candidates(): readonly Backend[] {
       turn += 1;
       const all = current();
       const rotated = all.map((_, index) => all[(index + turn) % all.length] as Backend);
-      const away = ({ endpoint }: Backend): number => (endpoint.away ? 1 : 0);
+      const rank = ({ endpoint }: Backend): number => (endpoint.away ? 2 : 0) + (endpoint.fallback ? 1 : 0);
       const live = rotated
         .filter(({ failures }) => failures === 0)
-        .sort((a, b) => away(a) - away(b) || a.relays.size - b.relays.size);
+        .sort((a, b) => rank(a) - rank(b) || a.relays.size - b.relays.size);
       const dead = rotated.filter(({ failures }) => failures > 0).sort((a, b) => a.failures - b.failures);
       return [...live, ...dead];
     },

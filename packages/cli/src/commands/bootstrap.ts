@@ -12,6 +12,7 @@ interface Options extends CommonOptions {
   readonly file?: string;
   readonly name?: string;
   readonly address?: string;
+  readonly publicAddress?: string;
   readonly containerdBaseDir?: string;
 }
 
@@ -24,6 +25,7 @@ export function bootstrapCommand(deps: CliDeps): Command {
     )
     .option("--name <name>", "node name, defaults to hostname")
     .option("--address <address>", "address of this node or CIDR to find it in, defaults to the node IP address")
+    .option("--public-address <address>", "IP address or DNS name at which other networks reach this node")
     .option("--containerd-base-dir <directory>", "the base directory for all containerd-related paths");
   outputFlag(command);
   timeoutFlag(command, "1m30s");
@@ -37,7 +39,10 @@ export function bootstrapCommand(deps: CliDeps): Command {
     }
     const client = await connect(command, deps);
     await refuseMember(client);
-    const config = await withBaseDirectory(await readConfig(options, deps), options.containerdBaseDir, deps);
+    const config = {
+      ...(await withBaseDirectory(await readConfig(options, deps), options.containerdBaseDir, deps)),
+      ...(options.publicAddress && { "public-address": options.publicAddress }),
+    };
     const name = options.name || deps.hostname().toLowerCase();
     deps.printError("Bootstrapping the cluster. This may take a few seconds, please wait.\n");
     const node = await bootstrap(client, { name, address: options.address ?? "", config, timeout }, deps);

@@ -9,6 +9,7 @@ interface Options extends CommonOptions {
   readonly file?: string;
   readonly name?: string;
   readonly address?: string;
+  readonly publicAddress?: string;
   readonly containerdBaseDir?: string;
 }
 
@@ -18,6 +19,7 @@ export function joinClusterCommand(deps: CliDeps): Command {
     .option("--file <path>", "path to the YAML file containing your custom node configuration, - for stdin")
     .option("--name <name>", "node name, defaults to hostname")
     .option("--address <address>", "address of this node or CIDR to find it in, defaults to the node IP address")
+    .option("--public-address <address>", "IP address or DNS name at which other networks reach this node")
     .option("--containerd-base-dir <directory>", "the base directory for all containerd-related paths");
   outputFlag(command);
   timeoutFlag(command, "1m30s");
@@ -33,16 +35,20 @@ export function joinClusterCommand(deps: CliDeps): Command {
   });
 }
 
-/** Returns the file's text unchanged, so that the daemon's errors have the file's line numbers. */
+/** Without flags that override it, returns the file's text unchanged, so that the daemon's errors have the file's line numbers. */
 export async function readConfig(
   token: string,
-  { file, containerdBaseDir }: Pick<Options, "file" | "containerdBaseDir">,
+  { file, containerdBaseDir, publicAddress }: Pick<Options, "file" | "containerdBaseDir" | "publicAddress">,
   deps: CliDeps,
 ): Promise<string> {
   const given = file ? await readFile(file, token, deps) : { text: "", value: {} };
-  if (!containerdBaseDir) return given.text;
+  if (!containerdBaseDir && !publicAddress) return given.text;
   const { stringify } = await import("yaml");
-  return stringify({ ...given.value, "containerd-base-dir": containerdBaseDir });
+  return stringify({
+    ...given.value,
+    ...(containerdBaseDir && { "containerd-base-dir": containerdBaseDir }),
+    ...(publicAddress && { "public-address": publicAddress }),
+  });
 }
 
 async function readFile(file: string, token: string, deps: CliDeps) {

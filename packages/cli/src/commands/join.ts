@@ -12,6 +12,7 @@ interface Options extends CommonOptions {
   readonly file?: string;
   readonly name?: string;
   readonly address?: string;
+  readonly publicAddress?: string;
 }
 
 /** The command of MicroK8s, beside `join-cluster`. Its exit codes are those of MicroK8s. */
@@ -24,7 +25,8 @@ export function joinCommand(deps: CliDeps): Command {
     .addOption(new Option("--disable-low-memory-guard", "accepted for compatibility").hideHelp())
     .option("--file <path>", "path to the YAML file containing your custom node configuration, - for stdin")
     .option("--name <name>", "node name, defaults to hostname")
-    .option("--address <address>", "address of this node or CIDR to find it in, defaults to the node IP address");
+    .option("--address <address>", "address of this node or CIDR to find it in, defaults to the node IP address")
+    .option("--public-address <address>", "IP address or DNS name at which other networks reach this node");
   timeoutFlag(command, "5m");
   return command.action(async (text: string, options: Options) => {
     const connection = parseConnection(text);

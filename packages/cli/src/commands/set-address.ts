@@ -6,12 +6,17 @@ import { outputFlag, subcommand, timeoutFlag, usageError } from "../terminal/usa
 
 interface Options extends CommonOptions {
   readonly peer: Readonly<Record<string, string>>;
+  readonly publicAddress?: string;
 }
 
 export function setAddressCommand(deps: CliDeps): Command {
   const command = subcommand("set-address", "Change the address of this node or of other nodes", deps).argument(
     "[address]",
     "new address or CIDR of this node",
+  );
+  command.option(
+    "--public-address <address>",
+    "IP address or DNS name at which other networks reach this node, or none",
   );
   outputFlag(command);
   const collect = (text: string, before: Readonly<Record<string, string>>) => {
@@ -25,12 +30,16 @@ export function setAddressCommand(deps: CliDeps): Command {
       .default({}, ""),
   );
   timeoutFlag(command, "5m");
-  return command.action(async (address: string | undefined, { peer, ...options }: Options) => {
-    if (!address && Object.keys(peer).length === 0) {
-      throw usageError(command, "the new address of this node or --peer is required");
+  return command.action(async (address: string | undefined, { peer, publicAddress, ...options }: Options) => {
+    if (!address && !publicAddress && Object.keys(peer).length === 0) {
+      throw usageError(command, "the new address of this node, --public-address or --peer is required");
     }
     const { follow, print } = await openSession(command, deps, options, { operation: true });
-    const body = { address: address ?? "", peers: { ...peer } };
+    const body = {
+      address: address ?? "",
+      peers: { ...peer },
+      ...(publicAddress && { "public-address": publicAddress === "none" ? "" : publicAddress }),
+    };
     const result = await follow("setAddress", body).catch(failing("Failed to change the address."));
     const { addressOutput } = await import("../format/address.ts");
     await print(addressOutput(result));

@@ -1,11 +1,13 @@
 import type { SetAddressResponse } from "@k8sd/api-types";
 import type { Output } from "./output.ts";
 
-export function addressOutput({ name, address, addresses, peers, advice }: SetAddressResponse): Output {
+export function addressOutput(response: SetAddressResponse): Output {
+  const { name, address, addresses, "public-address": publicAddress, peers, advice } = response;
   const value = () => ({
     name,
     address,
     addresses: [...addresses],
+    ...(publicAddress === undefined ? {} : { "public-address": publicAddress }),
     peers: { ...peers },
     ...(advice === undefined ? {} : { advice }),
   });
@@ -13,6 +15,7 @@ export function addressOutput({ name, address, addresses, peers, advice }: SetAd
     plain: () =>
       [
         `${name} has the address ${addresses.join(", ")}; its k8sd listens on ${address}.`,
+        ...(publicAddress === undefined ? [] : [`Its public address is ${publicAddress}.`]),
         ...Object.entries(peers).map(([peer, problem]) =>
           problem === "" ? `${peer} knows the new addresses.` : `Could not inform ${peer}: ${problem}.`,
         ),

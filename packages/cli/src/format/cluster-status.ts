@@ -53,13 +53,15 @@ function reasons({ ready, conditions = [] }: ClusterStatus): string[] {
 type Nodes = NonNullable<ClusterStatus["nodes"]>;
 
 function nodeTable({ nodes = [], "heard-at": heardAt }: ClusterStatus): string[] {
-  const rows = nodes.map(({ name, role, address, state, liveness, "last-contact": at }) => [
-    name,
-    role,
-    address,
-    state === "active" ? (liveness ?? "active") : state,
-    at === undefined ? "" : wholeSeconds(at),
-  ]);
+  const rows = nodes.map(
+    ({ name, role, address, "public-address": publicAddress, state, liveness, "last-contact": at }) => [
+      name,
+      role,
+      publicAddress === undefined ? address : `${address} (${publicAddress})`,
+      state === "active" ? (liveness ?? "active") : state,
+      at === undefined ? "" : wholeSeconds(at),
+    ],
+  );
   const text = table([["NAME", "ROLE", "ADDRESS", "STATE", "LAST CONTACT"], ...rows]);
   return ["", text, ...(heardAt === undefined ? [] : [`as of ${wholeSeconds(heardAt)}`])];
 }

@@ -102,7 +102,7 @@ The datastore has no quorum.
   });
 
   test.each([
-    [[], "Error: the new address of this node or --peer is required\n"],
+    [[], "Error: the new address of this node, --public-address or --peer is required\n"],
     [["--peer", "n2"], 'Error: invalid argument "n2" for "--peer" flag: it must be NAME=ADDRESS\n'],
   ])("rejects %j without a request", async (args, beginning) => {
     await using daemon = await createFakeDaemon(moving);

@@ -25,7 +25,11 @@ export function createApiServer(core: Core, { all, auth, operations }: Subsystem
 
   const identity: Gatekeeper["identity"] = () => {
     const spec = core.identity.read()?.node.spec;
-    return { name: spec?.name ?? core.host.hostname, address: spec?.k8sdAddress ?? "" };
+    return {
+      name: spec?.name ?? core.host.hostname,
+      address: spec?.k8sdAddress ?? "",
+      isPublic: spec?.publicAddress !== undefined,
+    };
   };
   const gatekeeper: Gatekeeper = {
     databaseStatus,

@@ -8,6 +8,7 @@ import type { Members } from "../core/http/limit-connections.ts";
 import type { TlsListener } from "../core/http/listeners.ts";
 import { listenTls } from "../core/http/listeners.ts";
 import { connectAs } from "../core/kube/connect-as.ts";
+import { listenAddressOf } from "../core/ledger/member-addresses.ts";
 import { afterApiServer } from "../core/node/after-api-server.ts";
 import type { Connections } from "../core/node/connections.ts";
 import { createConnections } from "../core/node/connections.ts";
@@ -81,7 +82,7 @@ export function createMemberRuntime(core: Core, parts: MemberParts): RunningMemb
       const { promise: ended, resolve } = Promise.withResolvers<unknown>();
       // Controllers use the connections as soon as they run.
       running = { stop, ended, connections };
-      const listening = runController(keepListening(node.spec.k8sdAddress), core.log, stop.signal);
+      const listening = runController(keepListening(listenAddressOf(node.spec)), core.log, stop.signal);
       const runs = controllers.map(({ controller, log }) => runController(controller, log, stop.signal));
       resolve(Promise.all([core.mesh.run(node, stop.signal), listening, ...runs]));
     },

@@ -47,7 +47,7 @@ export function nodeIps(ip: string, interfaces: readonly NetworkInterface[]): re
     throw new AppError("invalid", `cannot use address ${ip}: no network interface of this host has it`, {
       field: "address",
       remedy:
-        "Use the IP address of a network interface of this host. Add a public address that is translated to it to extra-sans.",
+        "Use the IP address of a network interface of this host. For an address that a router or cloud translates to it, use --public-address.",
     });
   }
   const other = owner.addresses.find(({ address, family }) => family !== wanted.family && isGlobal(parseIp(address)));

@@ -2,6 +2,7 @@ import type { BootstrapConfig, ControlPlaneJoinConfig, WorkerJoinConfig } from "
 import { defined } from "./defaults.ts";
 import { nodeProblems } from "./node-config.ts";
 import { type Problem, problem, throwProblems } from "./problems.ts";
+import { normalizePublicAddress } from "./public-address.ts";
 import { type ClusterConfig, clusterConfig, datastoreTypes, type NodeConfig, nodeServices } from "./types.ts";
 import { storedForm, userFacingProblems } from "./user-facing.ts";
 
@@ -96,6 +97,7 @@ function toNodeConfig(bootstrap: NodePart): NodeConfig {
     nodeServices.map((service) => [service, withDashes(bootstrap[`extra-node-${service}-args`])]),
   );
   return {
+    publicAddress: normalizePublicAddress(bootstrap["public-address"] ?? ""),
     extraSans: bootstrap["extra-sans"] ?? [],
     disableSystemTuning: bootstrap["disable-system-tuning"] ?? false,
     containerdBaseDir: bootstrap["containerd-base-dir"] || undefined,

@@ -6,12 +6,14 @@ import { createPaths } from "../host/paths.ts";
 import { argumentProblem, argumentRemedy } from "../host/services/args-file.ts";
 import { isDnsName } from "../pki/name-encoding.ts";
 import { type Problem, problem } from "./problems.ts";
+import { publicAddressProblems } from "./public-address.ts";
 import type { NodeConfig } from "./types.ts";
 
 /** Checks a node's own configuration before it is written to files and arguments. */
 export function nodeProblems(node: NodeConfig): readonly Problem[] {
   return [
     ...baseDirProblems(node),
+    ...publicAddressProblems(node.publicAddress),
     ...sanProblems(node),
     ...fileProblems(node),
     ...flagProblems(node),

@@ -68,6 +68,8 @@ export type NodeService = (typeof nodeServices)[number];
 
 /** A node's own configuration, which is not stored for the cluster. */
 export interface NodeConfig {
+  /** IP address or DNS name at which other networks reach the node. */
+  readonly publicAddress?: string | undefined;
   readonly extraSans: readonly string[];
   readonly disableSystemTuning: boolean;
   readonly containerdBaseDir: string | undefined;

@@ -2,6 +2,7 @@ import { createHash, timingSafeEqual, type X509Certificate } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { type AccessRule, bounds } from "@k8sd/api-types";
+import { normalizeAddress } from "@k8sd/lib/address.ts";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { assertNever } from "@k8sd/lib/assert-never.ts";
 import { keyFingerprint } from "../pki/keys.ts";
@@ -20,8 +21,9 @@ export type Trust = "all" | "worker" | "none";
  */
 export function trustIn(incoming: IncomingMessage, transport: Transport, gatekeeper: Gatekeeper, now: number): Trust {
   if (transport === "unix") return "all";
-  const own = gatekeeper.identity().address;
-  if (own === "" || withoutZone(hostOf(incoming)) !== withoutZone(own)) return "none";
+  const { address: own, isPublic } = gatekeeper.identity();
+  // Behind a router, clients may still use a former public address.
+  if (own === "" || (!isPublic && withoutZone(hostOf(incoming)) !== withoutZone(own))) return "none";
   const certificate = certificateOf(incoming);
   if (certificate === undefined) return "none";
   if (now < certificate.validFromDate.getTime() || certificate.validToDate.getTime() < now) return "none";
@@ -72,7 +74,7 @@ export function bodyLimit(rule: AccessRule, trust: Trust): number {
 
 /** The client of an allowed request, for the audit log. */
 export function callerOf(rule: AccessRule, incoming: IncomingMessage, transport: Transport): Caller {
-  const source = transport === "unix" ? "unix" : (incoming.socket.remoteAddress ?? "unknown");
+  const source = transport === "unix" ? "unix" : normalizeAddress(incoming.socket.remoteAddress ?? "unknown");
   switch (rule) {
     case "anyone": {
       const certificate = certificateOf(incoming);

@@ -10,7 +10,7 @@ export type DatabaseStatus =
 export interface Gatekeeper {
   databaseStatus(): DatabaseStatus;
   /** The node's name, and its `ip:port` ("" before the bootstrap). */
-  identity(): { readonly name: string; readonly address: string };
+  identity(): { readonly name: string; readonly address: string; readonly isPublic?: boolean };
   /** May throw when the role is unknown. */
   isWorker(): boolean;
   /** SHA-256 of the public keys (SPKI, DER; lower-case hex) of this node and the control planes, which have all rights. */

@@ -1,14 +1,13 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Role } from "../components/component.ts";
+import { allOf, type Targets } from "./member-addresses.ts";
 
-/** The content of a join token, which only the joining node reads. */
-export interface DecodedJoinToken {
+/** The content of a join token, which only the joining node reads. Its targets are the control planes. */
+export interface DecodedJoinToken extends Targets {
   readonly role: Role;
   readonly secret: string;
   /** SHA-256 of the cluster certificate (DER), lower case hex. Only servers with this certificate get the secret. */
   readonly fingerprint: string;
-  /** `ip:port` of control planes. */
-  readonly addresses: readonly string[];
 }
 
 /** Distinguishes workers' tokens from those of control planes. */
@@ -16,13 +15,14 @@ const workerMark = "m!!";
 const maxTokenLength = 64 * 1024;
 const maxAddresses = 256;
 
-/** Base64 of JSON with a fixed order of keys. */
-export function encodeJoinToken({ role, secret, fingerprint, addresses }: DecodedJoinToken): string {
+/** Base64 of JSON with a fixed order of keys. `join_addresses` has the public addresses too, for programs that know only this key. */
+export function encodeJoinToken({ role, secret, fingerprint, ...targets }: DecodedJoinToken): string {
+  const addresses = allOf(targets);
   const content =
     role === "worker"
       ? { token: "", secret, join_addresses: addresses, fingerprint, _: workerMark }
       : { secret, fingerprint, join_addresses: addresses };
-  return Buffer.from(JSON.stringify(content), "utf8").toString("base64");
+  return Buffer.from(JSON.stringify({ ...content, public_addresses: targets.fallbacks }), "utf8").toString("base64");
 }
 
 export function decodeJoinToken(text: string): DecodedJoinToken {
@@ -38,7 +38,12 @@ export function decodeJoinToken(text: string): DecodedJoinToken {
     throw unreadable("its list of control plane addresses is not valid");
   }
   const role = content._ === workerMark ? "worker" : "control-plane";
-  return { role, secret, fingerprint, addresses: [...new Set(addresses as string[])] };
+  const all = [...new Set(addresses as string[])];
+  const fallbacks = all.filter(
+    (each) => Array.isArray(content.public_addresses) && content.public_addresses.includes(each),
+  );
+  const own = all.filter((each) => !fallbacks.includes(each));
+  return { role, secret, fingerprint, addresses: own, ...(fallbacks.length > 0 && { fallbacks }) };
 }
 
 /** False for invalid tokens too. */

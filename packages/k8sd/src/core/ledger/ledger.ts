@@ -37,7 +37,7 @@ export interface Founding {
 
 /** Fields of a member that can change independently of its state. */
 export type MemberUpdate = Partial<
-  Pick<StoredMember, "addresses" | "k8sdAddress" | "versions" | "publicKeyFingerprint" | "meshPeer">
+  Pick<StoredMember, "addresses" | "k8sdAddress" | "publicAddress" | "versions" | "publicKeyFingerprint" | "meshPeer">
 >;
 
 /** The cluster's datastore. */

@@ -1,23 +1,10 @@
-import { hostPort } from "@k8sd/lib/address.ts";
 import { parseCidrs } from "@k8sd/lib/ip.ts";
-import { defaultPorts } from "../config/defaults.ts";
 import { nodeSubnet } from "../config/pod-ranges.ts";
 import type { ClusterConfig } from "../config/types.ts";
 import type { MemberRecord } from "./records.ts";
 
 /** A leaving member keeps its Pods until its drain ends, and its Pod subnet until it is removed. */
 export const runsPods = ({ state }: Pick<MemberRecord, "state">): boolean => state === "active" || state === "leaving";
-
-/** The addresses of the cluster's API servers. */
-export function apiServersOf(
-  config: ClusterConfig | undefined,
-  members: readonly Pick<MemberRecord, "role" | "state" | "addresses">[],
-): readonly string[] {
-  const port = config?.apiserver.port ?? defaultPorts.apiserver;
-  return members
-    .filter(({ role, state }) => role === "control-plane" && state === "active")
-    .flatMap(({ addresses: [address] }) => (address === undefined ? [] : [hostPort(address, port)]));
-}
 
 export function podCidrsOf(
   config: ClusterConfig,

@@ -58,6 +58,8 @@ export interface MemberRecord {
   readonly addresses: readonly string[];
   /** `ip:port` of its k8sd. */
   readonly k8sdAddress: string;
+  /** IP address or DNS name at which nodes in other networks reach it (`member-addresses.ts`). */
+  readonly publicAddress?: string | undefined;
   readonly role: Role;
   readonly state: MemberState;
   /** 1 for its first membership, incremented each time the node joins again with the same ID. */
@@ -113,6 +115,7 @@ export interface Claim {
   readonly meshPeer?: string;
   readonly addresses: readonly string[];
   readonly k8sdAddress: string;
+  readonly publicAddress?: string | undefined;
   readonly versions: Readonly<Record<string, string>>;
   /** The address that the request came from. */
   readonly source: string;

@@ -88,6 +88,8 @@ export async function createLibp2pTransport(options: Libp2pOptions, deps: Libp2p
       maxConnections,
       maxParallelDials: 32,
       dialTimeout: deadlines.connect,
+      // Keeps the order of the address book. By default, public addresses would come before private ones.
+      addressSorter: () => 0,
       addressDialTimeout: deadlines.addressDial,
       inboundUpgradeTimeout: deadlines.upgrade,
       outboundStreamProtocolNegotiationTimeout: deadlines.upgrade,

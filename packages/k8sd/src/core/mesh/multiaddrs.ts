@@ -1,6 +1,6 @@
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { isIp } from "@k8sd/lib/ip.ts";
-import { orAborted } from "@k8sd/lib/wait.ts";
+import { orAborted, withDeadline } from "@k8sd/lib/wait.ts";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
 
 /** Returns the IP addresses of a host name. Rejects if there are none. */
@@ -8,6 +8,8 @@ export type Resolve = (host: string) => Promise<readonly string[]>;
 
 /** Enough for eight addresses, some of them names with an IPv4 and an IPv6 address. */
 const maxMultiaddrs = 12;
+/** A name server that does not respond must leave time for the IP addresses of a peer. */
+const lookupMs = 1_000;
 
 export function listenMultiaddr(host: string, port: number): string {
   return `/${host.includes(":") ? "ip6" : "ip4"}/${host}/tcp/${port}`;
@@ -22,15 +24,16 @@ export async function resolveAddresses(
 ): Promise<Multiaddr[]> {
   if (addresses.length === 0) throw new Error("no address is known");
   const failures: unknown[] = [];
+  const hasIp = addresses.some((address) => isIp(splitHostPort(address)?.host ?? ""));
   const resolved = await Promise.all(
     addresses.map(async (address) => {
       const target = splitHostPort(address);
       if (!target?.host) throw new Error(`${address} is not host:port`);
       const { host, port } = target;
       try {
-        return (isIp(host) ? [host] : await orAborted(resolve(host), signal)).map((ip) =>
-          multiaddr(`${listenMultiaddr(ip, port)}/p2p/${peerId}`),
-        );
+        return (
+          isIp(host) ? [host] : await orAborted(resolve(host), hasIp ? withDeadline(signal, lookupMs) : signal)
+        ).map((ip) => multiaddr(`${listenMultiaddr(ip, port)}/p2p/${peerId}`));
       } catch (error) {
         failures.push(error);
         return [];

@@ -27,6 +27,7 @@ export function nodeIdentityOf({ nodeId, spec, nodeConfig, config }: LocalNode):
     nodeName: spec.name,
     hostName: spec.hostname,
     addresses: spec.addresses.filter((address) => !isLoopback(address)),
+    publicAddress: spec.publicAddress,
     serviceIps: spec.network.serviceCidrs.map(firstServiceAddress),
     clusterDomain: spec.kubelet.clusterDomain,
     extraSans: [...nodeConfig.extraSans, ...(config.apiserver["extra-sans"] ?? [])].filter(

@@ -48,8 +48,12 @@ export interface NodeRecord {
     readonly fingerprint: string;
     /** `ip:port` of the control planes at the time of the join. */
     readonly addresses: readonly string[];
+    /** The same with their public addresses. */
+    readonly fallbacks?: readonly string[];
     /** `ip:port` of the API servers at the time of the join. */
     readonly apiServers: readonly string[];
+    /** The same with their public addresses. */
+    readonly apiServerFallbacks?: readonly string[];
   };
 }
 
@@ -63,7 +67,8 @@ export interface Home {
 
 /** The node of this daemon: its record and the spec computed from it. */
 export interface LocalNode extends NodeRecord {
-  readonly spec: NodeSpec;
+  /** No component is rendered from the public address. */
+  readonly spec: NodeSpec & Pick<NodeConfig, "publicAddress">;
 }
 
 /** The user's command, to complete an error that begins with "cannot". */

@@ -37,7 +37,7 @@ export function changeNode<N extends LocalNode>(node: N, changes: Partial<NodeRe
   return describeNode({ ...node, ...changes }, node.spec);
 }
 
-function createNodeSpec(record: NodeRecord, facts: NodeFacts): NodeSpec {
+function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"] {
   const { role, nodeConfig } = record;
   const config = applyDefaults(record.config);
   return {
@@ -47,6 +47,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): NodeSpec {
     addresses: record.addresses,
     loopback: facts.loopback,
     k8sdAddress: record.k8sdAddress,
+    ...(nodeConfig.publicAddress !== undefined && { publicAddress: nodeConfig.publicAddress }),
     paths: nodePaths(facts.paths, record),
     cgroups: facts.cgroups,
     network: {

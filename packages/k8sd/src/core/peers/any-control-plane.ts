@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { k8sdTargetsOf, type Targets } from "../ledger/member-addresses.ts";
 import type { NodeKey } from "../node/key.ts";
 import type { LocalNode } from "../node/record.ts";
 import { fingerprint } from "../pki/fingerprint.ts";
@@ -23,22 +24,32 @@ export async function connectToAnyControlPlane(
   self: LocalNode,
   { members, ...deps }: AnyControlPlaneDeps,
 ): Promise<PeerClient | undefined> {
-  const { spec, via, nodeId } = self;
-  const known = members.filter(({ id, role }) => id !== nodeId && role === "control-plane");
-  const addresses = [...new Set([...known.map(({ k8sdAddress }) => k8sdAddress), ...(via?.addresses ?? [])])].filter(
+  const targets = controlPlaneTargets(self, members);
+  return targets.addresses.length === 0 ? undefined : connectToControlPlane(targets, self, deps);
+}
+
+/** Where this node looks for other control planes: in the roster, which follows their moves, and where they were at its join. */
+export function controlPlaneTargets(
+  { spec, via, nodeId }: LocalNode,
+  members: readonly KnownMember[],
+): Required<Targets> {
+  const known = k8sdTargetsOf(members.filter(({ id, role }) => id !== nodeId && role === "control-plane"));
+  const addresses = [...new Set([...known.addresses, ...(via?.addresses ?? [])])].filter(
     (address) => address !== spec.k8sdAddress,
   );
-  return addresses.length === 0 ? undefined : connectToControlPlane(addresses, self, deps);
+  // A control plane refuses calls at a public address that it has given up.
+  const fallbacks = (known.addresses.length > 0 ? known : via)?.fallbacks ?? [];
+  return { addresses, fallbacks: fallbacks.filter((address) => !addresses.includes(address)) };
 }
 
 /** Returns a client for the first of these control planes that answers. */
 export async function connectToControlPlane(
-  addresses: readonly string[],
+  targets: Targets,
   { spec, via }: LocalNode,
   { nodeKey, clusterCert }: ControlPlaneClientDeps,
 ): Promise<PeerClient> {
   return createPeerClient({
-    addresses,
+    ...targets,
     fingerprint: via?.fingerprint ?? fingerprint(await readFile(clusterCert, "utf8")),
     identity: nodeKey.certificate(spec.name),
     retryForMs,

@@ -11,6 +11,7 @@ import type {
 import { type EndpointName, type EndpointSpec, endpoints, type ResponseOf } from "@k8sd/api-types";
 import { AppError, type ErrorKind } from "@k8sd/lib/app-error.ts";
 import { sleep, withDeadline } from "@k8sd/lib/wait.ts";
+import { allOf, type Targets } from "../ledger/member-addresses.ts";
 import type { NodeKey } from "../node/key.ts";
 import type { LocalNode } from "../node/record.ts";
 import { createDialer, type DialOptions, unreachable } from "./dial.ts";
@@ -43,7 +44,8 @@ const busyFactor = 4;
 const maxAnswerBytes = 8 * 1024 * 1024;
 
 export function createPeerClient(options: PeerClientOptions): PeerClient {
-  const { addresses, retryForMs } = options;
+  const { retryForMs } = options;
+  const addresses = allOf(options);
 
   const dialAny = createDialer(options);
 
@@ -133,12 +135,12 @@ const stepRetryForMs = 60_000;
 export function peerClientOf(
   { spec, via }: LocalNode,
   { nodeKey }: { readonly nodeKey: NodeKey },
-  more: { readonly addresses?: readonly string[]; readonly retryForMs?: number } = {},
+  more: Partial<Targets> & { readonly retryForMs?: number } = {},
 ): PeerClient {
   if (via === undefined) throw new AppError("internal", "cannot ask the cluster: this node founded it");
-  const { addresses = via.addresses, retryForMs = stepRetryForMs } = more;
+  const { addresses = via.addresses, fallbacks = via.fallbacks ?? [], retryForMs = stepRetryForMs } = more;
   const identity = nodeKey.certificate(spec.name);
-  return createPeerClient({ addresses, fingerprint: via.fingerprint, identity, retryForMs });
+  return createPeerClient({ addresses, fallbacks, fingerprint: via.fingerprint, identity, retryForMs });
 }
 
 function lost(address: string, error: unknown, slow: boolean): AppError {

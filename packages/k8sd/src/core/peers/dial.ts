@@ -1,14 +1,14 @@
 import { connect, type TLSSocket } from "node:tls";
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError, errorCode, errorText } from "@k8sd/lib/app-error.ts";
-import { isIp } from "@k8sd/lib/ip.ts";
+import { sleep } from "@k8sd/lib/wait.ts";
+import type { Targets } from "../ledger/member-addresses.ts";
 import { serverNameFor } from "../pki/api-certificate.ts";
 import { constantTimeEqual, fingerprintOf } from "../pki/fingerprint.ts";
 import type { PemPair } from "../pki/supplied.ts";
 
-export interface DialOptions {
-  /** `ip:port` of control planes. */
-  readonly addresses: readonly string[];
+/** The targets are control planes. */
+export interface DialOptions extends Targets {
   /** SHA-256 of the certificate that all control planes use (DER), lower case hex. */
   readonly fingerprint: string;
   /** The client certificate with the node's key. */
@@ -19,13 +19,16 @@ export interface DialOptions {
 const connectMs = 5_000;
 /** Long, because a control plane may be busy with a hundred joining nodes, and retries would add to its load. */
 const handshakeMs = 20_000;
+/** Enough for the own address of a control plane in the same network to win. */
+const headStartMs = 250;
+
 /** @returns a function that connects to any of the control planes that are not excluded */
-export function createDialer({ addresses, fingerprint, identity }: DialOptions) {
+export function createDialer({ addresses, fallbacks = [], fingerprint, identity }: DialOptions) {
   /** Connects to a server and verifies its certificate's fingerprint before sending anything. */
   function dial(address: string, signal: AbortSignal): Promise<TLSSocket> {
     const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
     const target = splitHostPort(address);
-    if (target === undefined || !isIp(target.host)) return Promise.reject(new Error("it is not an ip:port"));
+    if (!target?.host) return Promise.reject(new Error("it is not a host:port"));
     let limitMs = connectMs;
     const socket = connect({
       ...target,
@@ -65,12 +68,18 @@ export function createDialer({ addresses, fingerprint, identity }: DialOptions) 
     return promise;
   }
 
-  /** Connects to all addresses in parallel and keeps the first valid connection. */
+  /** Connects to all addresses in parallel, to the fallbacks a moment later, and keeps the first valid connection. */
   return async function dialAny(excluded: ReadonlySet<string>, signal: AbortSignal) {
     const over = new AbortController();
     const both = AbortSignal.any([signal, over.signal]);
-    const candidates = addresses.filter((address) => !excluded.has(address));
-    const attempts = candidates.map(async (address) => ({ address, socket: await dial(address, both) }));
+    const left = (all: readonly string[]) => all.filter((address) => !excluded.has(address));
+    const connectTo = async (address: string) => ({ address, socket: await dial(address, both) });
+    const early = left(addresses).map(connectTo);
+    const late = left(fallbacks).map(async (address) => {
+      await Promise.race([sleep(headStartMs, both), Promise.allSettled(early)]);
+      return connectTo(address);
+    });
+    const attempts = [...early, ...late];
     try {
       const first = await Promise.any(attempts);
       for (const attempt of attempts) {
@@ -85,7 +94,7 @@ export function createDialer({ addresses, fingerprint, identity }: DialOptions) 
     } catch (error) {
       signal.throwIfAborted();
       const reasons = error instanceof AggregateError ? error.errors : [error];
-      throw unreachable(candidates, reasons);
+      throw unreachable(left([...addresses, ...fallbacks]), reasons);
     } finally {
       over.abort(new Error("another one was faster"));
     }

@@ -1,5 +1,6 @@
 import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { hostsOf, type Reachable } from "../ledger/member-addresses.ts";
 import type { MemberRecord } from "../ledger/records.ts";
 import type { MeshMember } from "../mesh/mesh.ts";
 import type { KnownMember } from "./roster.ts";
@@ -12,14 +13,10 @@ export function meshPort(k8sdAddress: string): number {
   return port === highestPort ? port - 1 : port + 1;
 }
 
-export function meshAddresses({
-  addresses,
-  k8sdAddress,
-}: {
-  readonly addresses: readonly string[];
-  readonly k8sdAddress: string;
-}): readonly string[] {
-  return addresses.map((address) => hostPort(address, meshPort(k8sdAddress)));
+/** In the order in which the mesh tries them. The address of a second IP family comes last. */
+export function meshAddresses(member: Reachable & Pick<MemberRecord, "k8sdAddress">): readonly string[] {
+  const hosts = new Set([...hostsOf(member), ...member.addresses]);
+  return [...hosts].map((host) => hostPort(host, meshPort(member.k8sdAddress)));
 }
 
 /** The members that may connect to the mesh: the same whose keys k8sd's API trusts. */

@@ -62,6 +62,7 @@ export function fromRecords(entries: ReadonlyMap<string, { value: string }>, con
         state,
         addresses,
         k8sdAddress,
+        ...(member.publicAddress === undefined ? {} : { publicAddress: member.publicAddress }),
         publicKeyFingerprint,
         changedAt,
         ...(meshPeer === undefined ? {} : { meshPeer }),

@@ -4,12 +4,12 @@ import type { Role } from "../components/component.ts";
 import { defaultPorts } from "../config/defaults.ts";
 import type { ClusterConfig } from "../config/types.ts";
 import { probePort } from "../host/probe-port.ts";
+import { hostsOf, type Reachable } from "../ledger/member-addresses.ts";
 import { meshPort } from "./mesh-members.ts";
 
-export interface PortTarget {
+export interface PortTarget extends Reachable {
   readonly name: string;
   readonly role: Role;
-  readonly addresses: readonly string[];
   readonly k8sdAddress: string;
 }
 
@@ -46,8 +46,13 @@ export function neededPorts(from: Role, to: PortTarget, { config, kubernetes }: 
     [hasEtcd, etcd, programs.etcd],
     [hasEtcd, peer, programs.etcd],
   ];
-  const [address = ""] = to.addresses;
-  return ports.flatMap(([wanted, port, program]) => (wanted ? [{ node: to.name, address, port, program }] : []));
+  const [address = "", ...fallbacks] = hostsOf(to);
+  // Control planes call each other, and every kubelet, only at the node's own address.
+  const fallsBack = (program: string) =>
+    fallbacks.length > 0 && !(asks && isControlPlane) && program !== programs.kubelet;
+  return ports.flatMap(([wanted, port, program]) =>
+    wanted ? [{ node: to.name, address, ...(fallsBack(program) && { fallbacks }), port, program }] : [],
+  );
 }
 
 /** Tries all ports at once. @returns those that a firewall closes */
@@ -55,20 +60,31 @@ export async function findClosedPorts(
   ports: readonly NeededPort[],
   signal: AbortSignal,
 ): Promise<readonly NeededPort[]> {
-  const answers = await probeAll(ports, signal);
-  return ports.filter(
-    ({ open = false }, index) => answers[index] === "blocked" || (answers[index] === "refused" && open),
+  const closed = await Promise.all(ports.map((port) => isClosed(port, signal)));
+  return ports.filter((_port, index) => closed[index]);
+}
+
+async function isClosed({ address, fallbacks = [], port, open }: NeededPort, signal: AbortSignal): Promise<boolean> {
+  const found = new AbortController();
+  const both = AbortSignal.any([signal, found.signal]);
+  await Promise.allSettled(
+    [address, ...fallbacks].map(async (host) => {
+      const answer = await probePort({ host, port }, both);
+      if (answer === "open" || (answer === "refused" && !open)) found.abort();
+    }),
   );
+  signal.throwIfAborted();
+  return !found.signal.aborted;
 }
 
 /** Notes which ports are open for this node. */
 export async function withOpenPorts(ports: readonly NeededPort[], signal: AbortSignal): Promise<readonly NeededPort[]> {
-  const answers = await probeAll(ports, signal);
+  const answers = await Promise.all(ports.map(({ address, port }) => probePort({ host: address, port }, signal)));
   return ports.map((port, index) => (answers[index] === "open" ? { ...port, open: true } : port));
 }
 
-const probeAll = (ports: readonly NeededPort[], signal: AbortSignal) =>
-  Promise.all(ports.map(({ address, port }) => probePort({ host: address, port }, signal)));
+/** "10.0.0.1 or 203.0.113.7" */
+export const listHosts = ({ address, fallbacks = [] }: NeededPort): string => [address, ...fallbacks].join(" or ");
 
 /** "6443 (kube-apiserver), 2379 and 2380 (etcd)" */
 export function listPorts(ports: readonly Pick<NeededPort, "port" | "program">[]): string {

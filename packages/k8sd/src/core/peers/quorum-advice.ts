@@ -17,7 +17,8 @@ export function quorumAdvice(
   );
   const silent = others.filter(({ id }) => contact(id) !== "answers");
   if (silent.length > 0 || others.length === 0) {
-    const start = silent.length === 0 ? "" : `Start ${silent.map(({ name }) => name).join(", ")}. `;
+    const moved = "For each one with a new address, run 'k8s set-address --peer NAME=ADDRESS'";
+    const start = silent.length === 0 ? "" : `Start ${silent.map(({ name }) => name).join(", ")}. ${moved}. `;
     return `${start}If too many control planes are lost for good, run 'k8s recover' on a remaining one`;
   }
   const { datastore } = self;

@@ -12,6 +12,7 @@ export type KnownMember = Pick<
   | "state"
   | "addresses"
   | "k8sdAddress"
+  | "publicAddress"
   | "publicKeyFingerprint"
   | "meshPeer"
   | "removal"

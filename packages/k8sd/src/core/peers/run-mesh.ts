@@ -95,7 +95,8 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
       {
         self: nodeId,
         clusterId,
-        hosts: spec.addresses,
+        // Like k8sd's API (`listenAddressOf`).
+        hosts: spec.publicAddress === undefined ? spec.addresses : ["0.0.0.0", "::"],
         port: meshPort(spec.k8sdAddress),
         addresses: meshAddresses(spec),
       },
@@ -107,7 +108,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
       },
     );
     // The mesh waits for new workers to call, and they do not know where this node has moved.
-    const hasMoved = lastAddress !== undefined && lastAddress !== spec.k8sdAddress;
+    const hasMoved = lastAddress !== undefined && lastAddress !== meshAddresses(spec).join();
     mesh.setMembers(hasMoved ? members.map(({ joinedAt: _at, ...member }) => member) : members);
     try {
       await mesh.start();
@@ -118,7 +119,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
     const stop = new AbortController();
     const readers = Promise.all([follow(mesh, input, stop.signal), logChanges(mesh, stop.signal)]);
     running = { mesh, stop, readers, members };
-    lastAddress = spec.k8sdAddress;
+    lastAddress = meshAddresses(spec).join();
     refusedBefore = 0;
     log.info({ peer: mesh.peerId, port: mesh.port, members: members.length }, "Started the mesh");
     schedulePublish();

@@ -81,7 +81,10 @@ export const certificateTable: readonly CertificateRow[] = [
     names: apiserverNames,
     issuer: "ca",
     usages: ["server"],
-    missingName: (certificate) => missingDns(certificate, "kubernetes") ?? missingLoopback(certificate),
+    missingName: (certificate, { publicAddress }) =>
+      missingDns(certificate, "kubernetes") ??
+      missingLoopback(certificate) ??
+      (publicAddress && missingDns(certificate, publicAddress)),
     roles: controlPlane,
     scope: "node",
   },
@@ -220,7 +223,14 @@ export function apiServiceNames(clusterDomain: string): readonly string[] {
 function apiserverNames(node: NodeIdentity): SubjectAltNames {
   const extra = readSans(node.extraSans, "extra-sans");
   return altNames(
-    [...apiServiceNames(node.clusterDomain), node.nodeName, node.hostName, "localhost", ...extra.dns],
+    [
+      ...apiServiceNames(node.clusterDomain),
+      node.nodeName,
+      node.hostName,
+      "localhost",
+      node.publicAddress ?? "",
+      ...extra.dns,
+    ],
     [...node.addresses, ...node.serviceIps, ...loopback, ...extra.ip],
   );
 }

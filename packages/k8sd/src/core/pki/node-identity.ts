@@ -9,6 +9,8 @@ export interface NodeIdentity {
   readonly hostName: string;
   /** Addresses at which the node is reachable, the main one first. Loopback addresses are added where necessary. */
   readonly addresses: readonly string[];
+  /** Only an API server's certificate has it, so a worker gains no certificate by claiming one. */
+  readonly publicAddress?: string | undefined;
   /** The address of the `kubernetes` Service, one per family. */
   readonly serviceIps: readonly string[];
   readonly clusterDomain: string;

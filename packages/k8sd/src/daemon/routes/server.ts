@@ -22,7 +22,8 @@ export function serverRoutes(server: ServerState): readonly Endpoint[] {
 
     answers("serverStatus", () => {
       const ready = server.databaseStatus() === "Database is online";
-      return Promise.resolve({ ...server.identity(), version: "1.0", ready, extensions: [] });
+      const { name, address } = server.identity();
+      return Promise.resolve({ name, address, version: "1.0", ready, extensions: [] });
     }),
 
     answers("serverReady", async () => {

@@ -1,10 +1,12 @@
 import { readFile } from "node:fs/promises";
+import type { MoveMemberRequest } from "@k8sd/api-types";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { type FileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { enabledComponents } from "../../core/components/all-components.ts";
 import type { ComponentSpec } from "../../core/components/component.ts";
 import { etcd } from "../../core/components/etcd.ts";
+import { listenAddressOf } from "../../core/ledger/member-addresses.ts";
 import { awaitService } from "../../core/node/await-service.ts";
 import type { MemberRuntime, NodeContext } from "../../core/node/context.ts";
 import { addressRows, certificateFile, renewOwn, requestsOf } from "../../core/node/own-certificates.ts";
@@ -32,12 +34,14 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
   const { host, log } = deps;
   const { services } = host;
 
-  async function renew(input: LocalNode, context: StepContext): Promise<readonly FileSpec[]> {
+  async function renew({ before, after: input }: AddressInput, context: StepContext): Promise<readonly FileSpec[]> {
     if (input.spec.role === "worker") {
       const link = await deps.link(input);
       if (link === undefined)
         throw new AppError("unavailable", "cannot ask for certificates: no control plane is known");
-      const { pki } = await link.ask("moveMember", await moveRequest(input), context.signal).catch(withPeerAdvice);
+      const { pki } = await link
+        .ask("moveMember", await moveRequest(before, input), context.signal)
+        .catch(withPeerAdvice);
       return addressRows(input).flatMap((row) => {
         const content = pki[`${row.name}-crt`];
         return content === undefined ? [] : [{ path: certificateFile(input, row, "crt"), content, mode: 0o600 }];
@@ -92,16 +96,16 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
         const files = addressRows(input.before).map((row) => certificateFile(input.before, row, "crt"));
         const old = await Promise.all(files.map(async (path) => [path, await readFile(path, "utf8")] as const));
         if (context.note === undefined) context.remember(Object.fromEntries(old));
-        for (const file of await renew(input.after, context)) await writeFileAtomic(file);
+        for (const file of await renew(input, context)) await writeFileAtomic(file);
       },
       undo: async (_step, context) => {
-        const { before } = context.input;
+        const { before, after } = context.input;
         const old = (context.note ?? {}) as Readonly<Record<string, string>>;
         for (const [path, content] of Object.entries(old)) await writeFileAtomic({ path, content, mode: 0o600 });
         if (before.spec.role !== "worker") return;
         const link = await deps.link(before);
         await link
-          ?.ask("moveMember", await moveRequest(before), withDeadline(context.signal, tellMs))
+          ?.ask("moveMember", await moveRequest(after, before), withDeadline(context.signal, tellMs))
           .catch(ignored(context));
       },
     },
@@ -148,11 +152,11 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
     "move-listener": {
       run: async (_step, context) => {
         await deps.runtime.close();
-        await deps.runtime.open(context.input.after.spec.k8sdAddress);
+        await deps.runtime.open(listenAddressOf(context.input.after.spec));
       },
       undo: async (_step, context) => {
         await deps.runtime.close();
-        await deps.runtime.open(context.input.before.spec.k8sdAddress).catch(ignored(context));
+        await deps.runtime.open(listenAddressOf(context.input.before.spec)).catch(ignored(context));
       },
     },
 
@@ -193,7 +197,13 @@ function withPeerAdvice(error: unknown): never {
   });
 }
 
-async function moveRequest(input: LocalNode) {
-  const { addresses, k8sdAddress } = input.spec;
-  return { addresses: [...addresses], "k8sd-address": k8sdAddress, requests: await requestsOf(input) };
+async function moveRequest(from: LocalNode, to: LocalNode): Promise<MoveMemberRequest> {
+  const { addresses, k8sdAddress, publicAddress } = to.spec;
+  return {
+    addresses: [...addresses],
+    "k8sd-address": k8sdAddress,
+    // Only after a change, because control planes of earlier releases refuse the field.
+    ...(publicAddress !== from.spec.publicAddress && { "public-address": publicAddress ?? "" }),
+    requests: await requestsOf(to),
+  };
 }

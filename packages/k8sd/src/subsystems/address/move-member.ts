@@ -2,8 +2,10 @@ import type { MembersMovedRequest, MoveMemberRequest, MoveMemberResponse } from 
 import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { isIp, normalizeIp } from "@k8sd/lib/ip.ts";
+import { readPublicAddress } from "../../core/config/public-address.ts";
 import type { Paths } from "../../core/host/paths.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
+import { listAddresses } from "../../core/ledger/member-addresses.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
 import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { NodeContext } from "../../core/node/context.ts";
@@ -48,8 +50,9 @@ export function createMoves(deps: MovesDeps) {
       const { "k8sd-address": k8sdAddress, requests } = request;
       const addresses = readAddresses(request);
       if (config === undefined) throw new AppError("unavailable", "cannot change an address: no cluster is recorded");
-      const claim = { ...member, addresses, k8sdAddress, nodeId: member.id, source };
-      const details = { from: member.addresses.join(", "), to: addresses.join(", "), source };
+      const publicAddress = readPublicAddress(request["public-address"] ?? member.publicAddress ?? "");
+      const claim = { ...member, addresses, k8sdAddress, publicAddress, nodeId: member.id, source };
+      const details = { from: listAddresses(member), to: listAddresses(claim), source };
       const audit = (outcome: string): void =>
         deps.audit.record({ actor: `node ${member.id}`, action: "member.move", outcome, details });
       const served = await readServedNames(deps.paths, datastore, members, signal);
@@ -65,7 +68,7 @@ export function createMoves(deps: MovesDeps) {
       const pki =
         secrets === undefined ? {} : workerPki(secrets, claim, signableRequests(secrets, requests), config, deps.now());
       const meshPeer = request["mesh-peer"] ?? member.meshPeer;
-      await ledger.update(member.id, { addresses, k8sdAddress, ...(meshPeer && { meshPeer }) }, signal);
+      await ledger.update(member.id, { addresses, k8sdAddress, publicAddress, ...(meshPeer && { meshPeer }) }, signal);
       audit("ok");
       return { pki: presentOf(pki) };
     },

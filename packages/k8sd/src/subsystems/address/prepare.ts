@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
 import type { NodeSpec } from "../../core/components/component.ts";
 import { defaultPort, nodeIps, parseAddress } from "../../core/config/choose-node-address.ts";
+import { readPublicAddress } from "../../core/config/public-address.ts";
 import type { Host } from "../../core/host/host.ts";
 import { ownPeerUrl } from "../../core/node/datastore-spec.ts";
 import type { Home, LocalNode } from "../../core/node/record.ts";
@@ -29,6 +30,11 @@ export function movedInput(
     return undefined;
   }
   return changeNode(before, { ...moved, home, datastore: movedDatastore({ ...old, ...moved }) });
+}
+
+/** Returns the node with another public address; "" removes it. */
+export function withPublicAddress(node: LocalNode, text: string): LocalNode {
+  return changeNode(node, { nodeConfig: { ...node.nodeConfig, publicAddress: readPublicAddress(text) } });
 }
 
 function namesPort(text: string): boolean {

@@ -9,6 +9,7 @@ import { findMember } from "../../core/datastore/etcd/member-facts.ts";
 import type { EtcdMembers } from "../../core/datastore/etcd/member-types.ts";
 import { createEtcdMembers } from "../../core/datastore/etcd/members.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
+import type { MemberRecord } from "../../core/ledger/records.ts";
 import { etcdSpec, k8sdPortOf, ownPeerUrl } from "../../core/node/datastore-spec.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 
@@ -27,7 +28,7 @@ export async function tellCluster({ nodeId, spec }: LocalNode, deps: TellDeps, s
   await using datastore = await deps.connect(spec);
   const ledger = createLedger(datastore);
   const member = await ledger.member(nodeId, signal);
-  const told = { addresses: spec.addresses, k8sdAddress: spec.k8sdAddress };
+  const told = pick(spec);
   if (member?.state === "active" && !isDeepStrictEqual(pick(member), told)) await ledger.update(nodeId, told, signal);
   if (spec.datastore.engine !== "etcd") return;
   const { memberId } = await datastore.status({ signal });
@@ -73,6 +74,10 @@ function membersAt(spec: NodeSpec, addresses: readonly string[]): EtcdMembers {
   });
 }
 
-function pick({ addresses, k8sdAddress }: { readonly addresses: readonly string[]; readonly k8sdAddress: string }) {
-  return { addresses, k8sdAddress };
+function pick({
+  addresses,
+  k8sdAddress,
+  publicAddress,
+}: Pick<MemberRecord, "addresses" | "k8sdAddress" | "publicAddress">) {
+  return { addresses, k8sdAddress, publicAddress };
 }

@@ -5,8 +5,8 @@ import type { SetAddress } from "./set-address.ts";
 
 export function addressRoutes(own: SetAddress, moves: Moves): readonly Endpoint[] {
   return [
-    starts("setAddress", ({ requestId, caller }, { address: text, peers, timeout }) =>
-      own.setAddress({ address: text, peers, timeoutMs: toMs(timeout) }, { requestId, caller }),
+    starts("setAddress", ({ requestId, caller }, { address, "public-address": publicAddress, peers, timeout }) =>
+      own.setAddress({ address, publicAddress, peers, timeoutMs: toMs(timeout) }, { requestId, caller }),
     ),
     answers("moveMember", ({ caller, signal }, request) => moves.move(request, caller, signal)),
     answers("membersMoved", async (_context, request) => {

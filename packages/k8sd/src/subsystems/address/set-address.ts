@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { MembersMovedRequest, SetAddressResponse } from "@k8sd/api-types";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import type { Host } from "../../core/host/host.ts";
+import { listAddresses } from "../../core/ledger/member-addresses.ts";
 import type { Home, LocalNode, Self } from "../../core/node/record.ts";
 import type { Audit } from "../../core/node-db/audit.ts";
 import type { IdentityStore } from "../../core/node-db/identity.ts";
@@ -10,11 +11,12 @@ import { deferredRun } from "../../core/operations/deferred.ts";
 import type { OperationRun, Runner } from "../../core/operations/runner.ts";
 import type { ControlPlanePeers } from "../../core/peers/control-planes.ts";
 import type { KnownMember, Roster } from "../../core/peers/roster.ts";
+import { refuseTakenPublicAddress } from "../certificates/claimed-names.ts";
 import type { Recovery } from "../recovery/api.ts";
 import { isAhead } from "../recovery/survey.ts";
 import { hintedMembers } from "./given-peers.ts";
 import { planSetAddress } from "./plan.ts";
-import { movedInput } from "./prepare.ts";
+import { movedInput, withPublicAddress } from "./prepare.ts";
 
 export interface SetAddressDeps {
   readonly host: Host;
@@ -31,6 +33,8 @@ export interface SetAddressDeps {
 export interface SetAddressOrder {
   /** "" keeps the address. */
   readonly address: string;
+  /** "" removes it, undefined keeps it. */
+  readonly publicAddress?: string | undefined;
   /** New addresses of other members, by name. */
   readonly peers: Readonly<Record<string, string>>;
   /** 0 means the maximum. */
@@ -46,6 +50,14 @@ export type SetAddress = ReturnType<typeof createSetAddress>;
 export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, "recover">) {
   const { host, runner, roster } = deps;
 
+  function move(after: LocalNode, requestId: string, timeoutMs: number, actor: Actor): OperationRun {
+    const { id, clusterId, node: before } = deps.member();
+    const run = runner.start(planSetAddress({ nodeId: id, clusterId, before, after }, {}, requestId), { timeoutMs });
+    const details = { from: listAddresses(before.spec), to: listAddresses(after.spec) };
+    recordAudit(deps.audit, actor, { action: "node.set-address", details }, run.result);
+    return run;
+  }
+
   /** @param home set when the node moves by itself */
   function start(
     address: string,
@@ -54,14 +66,17 @@ export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, 
     actor: Actor,
     home?: Home,
   ): OperationRun | undefined {
-    const { id, clusterId, node: before } = deps.member();
-    const after = movedInput(before, address, host, home);
-    if (after === undefined) return undefined;
-    const input = { nodeId: id, clusterId, before, after };
-    const run = runner.start(planSetAddress(input, {}, requestId), { timeoutMs });
-    const details = { from: before.spec.addresses.join(", "), to: after.spec.addresses.join(", ") };
-    recordAudit(deps.audit, actor, { action: "node.set-address", details }, run.result);
-    return run;
+    const after = movedInput(deps.member().node, address, host, home);
+    return after && move(after, requestId, timeoutMs, actor);
+  }
+
+  /** Validates an order. @returns undefined when it does not change this node */
+  function ordered({ id, node }: Self, { address, publicAddress }: SetAddressOrder): LocalNode | undefined {
+    const moved = address === "" ? undefined : movedInput(node, address, host);
+    if (publicAddress === undefined) return moved;
+    const after = withPublicAddress(moved ?? node, publicAddress);
+    refuseTakenPublicAddress({ ...after.spec, id }, roster.members());
+    return after.spec.publicAddress === node.spec.publicAddress ? moved : after;
   }
 
   function note(hinted: readonly KnownMember[]): void {
@@ -122,15 +137,15 @@ export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, 
     start,
 
     setAddress(
-      { address, peers, timeoutMs }: SetAddressOrder,
+      order: SetAddressOrder,
       { requestId, caller }: { readonly requestId: string; readonly caller: Actor },
     ): OperationRun<SetAddressResponse> {
+      const { address, peers, timeoutMs } = order;
       const limit = Math.min(timeoutMs === 0 ? maxMoveMs : timeoutMs, maxMoveMs);
       const signal = AbortSignal.timeout(limit);
       const self = deps.member();
       const hinted = hintedMembers(roster.members(), peers, self.id);
-      // Validates the address before anything is recorded.
-      if (address !== "") movedInput(self.node, address, host);
+      const after = ordered(self, order);
       if (hinted.length > 0) {
         note(hinted);
         const details = Object.fromEntries(hinted.map(({ name, k8sdAddress }) => [name, k8sdAddress]));
@@ -138,7 +153,7 @@ export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, 
       }
       // The node stays at the chosen address, also when it has it already.
       if (address !== "") deps.identity.commit({ ...self, node: { ...self.node, home: undefined } }, deps.now());
-      const run = runner.find(requestId) ?? (address === "" ? undefined : start(address, requestId, limit, caller));
+      const run = runner.find(requestId) ?? (after && move(after, requestId, limit, caller));
       const begun = deferredRun<unknown>(requestId, Promise.resolve(run));
       return {
         ...begun,
@@ -150,6 +165,7 @@ export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, 
             name: spec.name,
             address: spec.k8sdAddress,
             addresses: [...spec.addresses],
+            ...(spec.publicAddress === undefined ? {} : { "public-address": spec.publicAddress }),
             peers: informed,
             ...(advice === undefined ? {} : { advice }),
           };

@@ -8,7 +8,7 @@ import { type ContactOf, replaceRemedy } from "../../core/mesh/contact.ts";
 import { respondsAtAddress } from "../../core/peers/responds-at-address.ts";
 import { apiServiceNames } from "../../core/pki/certificate-table.ts";
 
-type Named = Pick<MemberRecord, "id" | "name" | "role" | "addresses" | "k8sdAddress">;
+type Named = Pick<MemberRecord, "id" | "name" | "role" | "addresses" | "k8sdAddress" | "publicAddress">;
 type Known = Named & Pick<MemberRecord, "state" | "publicKeyFingerprint">;
 
 /** The name and addresses for which a node wants certificates. */
@@ -30,6 +30,7 @@ export interface NamesInUse {
  * so a node may take over the addresses of a member that no longer responds there.
  */
 export async function refuseForeignClaim(claim: NamesClaim, inUse: NamesInUse, signal: AbortSignal): Promise<void> {
+  refuseTakenPublicAddress(claim, inUse.members);
   const { own, rivals } = compare(claim, inUse.members);
   const departed: string[] = [];
   for (const other of rivals) {
@@ -40,6 +41,24 @@ export async function refuseForeignClaim(claim: NamesClaim, inUse: NamesInUse, s
     if ((isFromThere || replacesSilent) && !(await respondsAtAddress(other, signal))) departed.push(other.id);
   }
   refuseForeignNames(claim, { ...inUse, members: inUse.members.filter(({ id }) => !departed.includes(id)) });
+}
+
+/** A public address leads to one node. That of a worker is in no certificate, so it reserves nothing. */
+export function refuseTakenPublicAddress({ id, name, publicAddress }: Named, members: readonly Known[]): void {
+  const present = members.filter(({ state }) => state !== "removed");
+  if (publicAddress === undefined || present.some((own) => own.id === id && own.publicAddress === publicAddress))
+    return;
+  const other = present.find((each) => each.id !== id && each.name !== name && namesOf(each).includes(publicAddress));
+  if (other === undefined) return;
+  throw new AppError(
+    "conflict",
+    `cannot use ${publicAddress} as the public address of ${name}: it belongs to ${other.name}`,
+    {
+      field: "public-address",
+      remedy:
+        "Use one that leads to this node alone. The name of a load balancer for the API servers belongs in extra-sans.",
+    },
+  );
 }
 
 const isApiServerTo = (claim: Named, other: Named): boolean =>
@@ -102,8 +121,8 @@ function refuseServed(
 }
 
 /** In canonical form. A name can be an address too. Loopback addresses are in no worker's certificate. */
-function namesOf({ name, addresses, k8sdAddress }: Named): readonly string[] {
-  const listener = splitHostPort(k8sdAddress)?.host;
-  const all = [name, ...addresses, ...(listener === undefined ? [] : [listener])].map(normalizeAddress);
+function namesOf({ name, role, addresses, k8sdAddress, publicAddress }: Named): readonly string[] {
+  const further = [splitHostPort(k8sdAddress)?.host, role === "worker" ? undefined : publicAddress];
+  const all = [name, ...addresses, ...further.filter((each) => each !== undefined)].map(normalizeAddress);
   return [...new Set(all)].filter((each) => each === "localhost" || !isLoopback(each));
 }

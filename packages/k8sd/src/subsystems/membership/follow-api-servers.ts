@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { writeEndpoints } from "@k8sd/apiserver-proxy/endpoints-file.ts";
 import { apiserverProxyEndpoints } from "../../core/components/k8s-apiserver-proxy.ts";
-import { apiServersOf } from "../../core/ledger/member-facts.ts";
+import { allOf, apiServersOf } from "../../core/ledger/member-addresses.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import type { Roster } from "../../core/peers/roster.ts";
@@ -22,10 +22,10 @@ export function followApiServers(
       const members = deps.roster.members();
       const liveness = deps.mesh.liveness();
       const dead = members.filter(({ id }) => liveness?.get(id)?.state === "dead");
-      const wanted = { endpoints: apiServersOf(config, members), dead: apiServersOf(config, dead) };
+      const wanted = { ...apiServersOf(config, members), dead: allOf(apiServersOf(config, dead)) };
       // Until the first control plane is known, the endpoints that the join wrote stay.
-      if (wanted.endpoints.length === 0 || isDeepStrictEqual(wanted, written)) return lookMs;
-      await writeEndpoints(apiserverProxyEndpoints(spec.paths), wanted.endpoints, wanted.dead);
+      if (wanted.addresses.length === 0 || isDeepStrictEqual(wanted, written)) return lookMs;
+      await writeEndpoints(apiserverProxyEndpoints(spec.paths), wanted.addresses, wanted.dead, wanted.fallbacks);
       written = wanted;
       return lookMs;
     },

@@ -72,10 +72,16 @@ export function createStatusApi(deps: StatusDeps, { samples, ...sources }: Statu
 
   function nodeStatuses(): NodeOfCluster[] {
     const seen = liveness();
-    const known = roster.members().flatMap(({ id, name, role, state, k8sdAddress, addresses: [address = ""] }) => {
-      if (state === "removed") return [];
-      return [{ name, role, state, address: role === "worker" ? address : k8sdAddress, ...lifeOf(seen?.get(id)) }];
-    });
+    const known = roster
+      .members()
+      .flatMap(({ id, name, role, state, k8sdAddress, publicAddress, addresses: [address = ""] }) => {
+        if (state === "removed") return [];
+        const at = {
+          address: role === "worker" ? address : k8sdAddress,
+          ...(publicAddress && { "public-address": publicAddress }),
+        };
+        return [{ name, role, state, ...at, ...lifeOf(seen?.get(id)) }];
+      });
     return known.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 

@@ -121,10 +121,12 @@ const silentMs = 30_000;
 
 function observeControlPlane({ heardAt, now }: Pick<ConditionDeps, "heardAt" | "now">): Observation {
   const at = heardAt();
-  if (at === undefined) return { ok: false, reason: "NotHeardYet", message: "none has answered since the start" };
+  const advice = "If the control planes have new addresses, run 'k8s set-address --peer NAME=ADDRESS' for one of them";
+  if (at === undefined)
+    return { ok: false, reason: "NotHeardYet", message: `none has answered since the start. ${advice}` };
   const seconds = Math.round((now() - at) / 1000);
   if (now() - at <= silentMs) return { ok: true, reason: "Answered", message: `one answered ${seconds} s ago` };
-  return { ok: false, reason: "NoAnswer", message: `none has answered for ${seconds} s` };
+  return { ok: false, reason: "NoAnswer", message: `none has answered for ${seconds} s. ${advice}` };
 }
 
 async function observeApiServer(kube: KubeClient, signal: AbortSignal): Promise<Observation> {

@@ -1,4 +1,5 @@
 import type { Core } from "../../core/core.ts";
+import { k8sdTargetsOf } from "../../core/ledger/member-addresses.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { connectToControlPlane } from "../../core/peers/any-control-plane.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
@@ -29,8 +30,11 @@ export function createStatus(
       members,
       notices,
       contact,
-      ask: async (address, signal) => {
-        const link = await connectToControlPlane([address], core.self(), { nodeKey, clusterCert: paths.clusterCert });
+      ask: async (member, signal) => {
+        const link = await connectToControlPlane(k8sdTargetsOf([member]), core.self(), {
+          nodeKey,
+          clusterCert: paths.clusterCert,
+        });
         return link.ask("checkPorts", {}, signal);
       },
     });

@@ -3,14 +3,14 @@ import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Self } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
-import { findClosedPorts, neededPorts, programs } from "../../core/peers/needed-ports.ts";
+import { findClosedPorts, listHosts, neededPorts, programs } from "../../core/peers/needed-ports.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 
 export interface PortWatchDeps {
   readonly members: () => readonly KnownMember[];
   readonly contact: ContactOf;
   /** Asks a control plane which ports of this node are closed for it. */
-  readonly ask: (address: string, signal: AbortSignal) => Promise<Pick<CheckPortsResponse, "from" | "closed">>;
+  readonly ask: (member: KnownMember, signal: AbortSignal) => Promise<Pick<CheckPortsResponse, "from" | "closed">>;
   readonly notices: Pick<Notices, "set">;
 }
 
@@ -49,7 +49,7 @@ export function watchPorts(read: () => Self, deps: PortWatchDeps): Controller {
     const others = alive.filter(({ role }) => role === "control-plane");
     // One is enough for a worker, and workers are many.
     const asked = node.spec.role === "worker" ? others.slice(0, 1) : others;
-    const answers = await Promise.allSettled(asked.map(({ k8sdAddress }) => deps.ask(k8sdAddress, signal)));
+    const answers = await Promise.allSettled(asked.map((member) => deps.ask(member, signal)));
     return answers.flatMap((answer) =>
       answer.status === "rejected" ? [] : answer.value.closed.map((port) => ({ ...port, by: answer.value.from })),
     );
@@ -77,9 +77,10 @@ function keyOf({ node, port, by }: Closed): string {
   return `${node} ${port} ${by}`;
 }
 
-function describe({ node, address, port, program, by }: Closed): string {
+function describe(closed: Closed): string {
+  const { node, port, program, by } = closed;
   const effect = effects[program] ?? "";
-  return `A firewall closes port ${port} (${program}) of ${node} for ${by}${effect}. Open TCP port ${port} on ${node} (${address}).`;
+  return `A firewall closes port ${port} (${program}) of ${node} for ${by}${effect}. Open TCP port ${port} on ${node} (${listHosts(closed)}).`;
 }
 
 const effects: Readonly<Record<string, string>> = {

@@ -71,6 +71,7 @@ export async function adoptLedgerAs(
       name: spec.name,
       addresses: spec.addresses,
       k8sdAddress: spec.k8sdAddress,
+      publicAddress: spec.publicAddress,
       publicKeyFingerprint: deps.nodeKey.fingerprint,
       meshPeer: deps.nodeKey.meshPeer,
       versions: await deps.versions(signal),

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { InvitationRequest, InvitationResponse } from "@k8sd/api-types";
-import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
+import { hostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { toMs } from "@k8sd/lib/duration.ts";
 import { createExclusive } from "@k8sd/lib/exclusive.ts";
@@ -10,6 +10,7 @@ import { usableAddresses } from "../../../core/config/choose-node-address.ts";
 import { cleanHostname } from "../../../core/config/hostname.ts";
 import { listenTls, type TlsListener } from "../../../core/http/listeners.ts";
 import { decodeJoinToken } from "../../../core/ledger/join-token.ts";
+import { hostsOf } from "../../../core/ledger/member-addresses.ts";
 import { hashOfSecret, idOfHash } from "../../../core/ledger/token-rules.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import { type Actor, recordAudit } from "../../../core/node-db/record-audit.ts";
@@ -161,8 +162,10 @@ export function createInvitations(deps: InvitationsDeps): Invitations {
     const expiresAt = now() + (ttl === 0 ? singleUseMs : toMs(ttl));
     const invitation = { hash: tokenHash(token), clusterId, certificate, port, reusable: ttl > 0, expiresAt };
     store.write(request["workers-only"] ? { ...invitation, workersOnly: true } : invitation);
-    const own = splitHostPort(node.k8sdAddress)?.host ?? "";
-    const addresses = new Set([own, ...usableAddresses(host.interfaces()).map(({ address }) => address)]);
+    const addresses = new Set([
+      ...hostsOf(node.spec),
+      ...usableAddresses(host.interfaces()).map(({ address }) => address),
+    ]);
     return {
       token,
       check: certificate.slice(0, checkLength),

@@ -6,6 +6,7 @@ import { snapshotterOf } from "../../../core/components/containerd-config.ts";
 import { portNeeds } from "../../../core/components/ports.ts";
 import { isEncrypted } from "../../../core/config/encryption.ts";
 import type { Conflict, Host, PortNeed } from "../../../core/host/host.ts";
+import { listenAddressOf } from "../../../core/ledger/member-addresses.ts";
 import { foreignFiles } from "../../../core/node/create-files.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import { meshPort } from "../../../core/peers/mesh-members.ts";
@@ -63,13 +64,13 @@ function overlaysOf({ extraContainerdConfig, paths }: NodeSpec): string | undefi
 
 /** Ports of the node's services and of k8sd itself, for its API and the mesh. */
 function portsOf(spec: NodeSpec, services: readonly string[]): readonly PortNeed[] {
-  const listener = splitHostPort(spec.k8sdAddress);
+  const listener = splitHostPort(listenAddressOf(spec));
   const own: PortNeed[] =
     listener === undefined
       ? []
       : [listener.port, meshPort(spec.k8sdAddress)].map((port) => ({
           port,
-          address: listener.host,
+          ...(listener.host !== "" && { address: listener.host }),
           protocol: "tcp",
           service: "k8sd",
           field: "address",

@@ -181,6 +181,7 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
               name: input.spec.name,
               addresses: input.spec.addresses,
               k8sdAddress: input.spec.k8sdAddress,
+              publicAddress: input.spec.publicAddress,
               role: input.spec.role,
               state: "active",
               publicKeyFingerprint: deps.nodeKey.fingerprint,

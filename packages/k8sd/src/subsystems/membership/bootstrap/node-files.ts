@@ -14,7 +14,7 @@ export function nodeFiles(input: LocalNode, components: readonly ComponentSpec[]
     ...(spec.role === "worker"
       ? [
           { path: spec.paths.workerMark, content: "", mode: 0o600 },
-          { path: apiserverProxyEndpoints(spec.paths), content: endpointsContent(via?.apiServers ?? []), mode: 0o600 },
+          { path: apiserverProxyEndpoints(spec.paths), content: endpointsContent(via), mode: 0o600 },
         ]
       : []),
     // kube-apiserver asks k8sd about other nodes until k8sd updates this file.
@@ -23,6 +23,6 @@ export function nodeFiles(input: LocalNode, components: readonly ComponentSpec[]
 }
 
 /** Content of k8s-apiserver-proxy's endpoints file. */
-function endpointsContent(apiServers: readonly string[]): string {
-  return `${JSON.stringify({ endpoints: [...new Set(apiServers)].sort() })}\n`;
+function endpointsContent(via: LocalNode["via"]): string {
+  return `${JSON.stringify({ endpoints: [...new Set(via?.apiServers)].sort(), fallbacks: via?.apiServerFallbacks })}\n`;
 }

@@ -1,3 +1,4 @@
+import { listenAddressOf } from "../../../core/ledger/member-addresses.ts";
 import { datastoreService, type LocalNode, serviceStages } from "../../../core/node/record.ts";
 import { operationType, type Plan } from "../../../core/operations/plan.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
@@ -66,7 +67,7 @@ export function planBootstrap(
     { kind: "install-services", title: "Install services", args: { services } },
     ...(ownDatastore ? [...bringUp(first), record, ...later.flatMap(bringUp)] : [record, ...stages.flatMap(bringUp)]),
     ...(input.kubernetes ? [{ kind: "import-images", title: "Import images", args: null } as const] : []),
-    { kind: "open-listener", title: "Open the cluster listener", args: { address: input.spec.k8sdAddress } },
+    { kind: "open-listener", title: "Open the cluster listener", args: { address: listenAddressOf(input.spec) } },
     { kind: "commit-node", title: "Make the node a member", args: null },
   ];
   return {

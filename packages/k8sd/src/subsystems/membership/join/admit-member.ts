@@ -15,13 +15,15 @@ import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { isIp, normalizeIp } from "@k8sd/lib/ip.ts";
 import { defined } from "../../../core/config/defaults.ts";
+import { readPublicAddress } from "../../../core/config/public-address.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Paths } from "../../../core/host/paths.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { nodes } from "../../../core/kube/resources.ts";
 import { createLedger, type Ledger } from "../../../core/ledger/ledger.ts";
-import { apiServersOf, podCidrsOf } from "../../../core/ledger/member-facts.ts";
+import { apiServersOf } from "../../../core/ledger/member-addresses.ts";
+import { podCidrsOf } from "../../../core/ledger/member-facts.ts";
 import type { Claim, ClusterRecord, MemberRecord } from "../../../core/ledger/records.ts";
 import type { ContactOf } from "../../../core/mesh/contact.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
@@ -322,6 +324,7 @@ function claimOf(request: ReserveRequest, caller: Caller): Claim {
     publicKeyFingerprint,
     addresses: addresses.map(normalizeIp),
     k8sdAddress,
+    publicAddress: readPublicAddress(request["public-address"] ?? ""),
     versions,
     source: caller.source,
     ...(meshPeer === undefined ? {} : { meshPeer }),
@@ -339,6 +342,7 @@ function listed(config: ClusterConfig | undefined, members: readonly MemberRecor
         name: member.name,
         addresses: [...member.addresses],
         "k8sd-address": member.k8sdAddress,
+        ...(member.publicAddress === undefined ? {} : { "public-address": member.publicAddress }),
         role: member.role,
         state: member.state,
         "pod-cidrs": config === undefined ? [] : [...podCidrsOf(config, member)],
@@ -347,6 +351,6 @@ function listed(config: ClusterConfig | undefined, members: readonly MemberRecor
         "changed-at": member.changedAt,
       }),
     ),
-    "api-servers": [...apiServersOf(config, present)],
+    "api-servers": [...apiServersOf(config, present).addresses],
   };
 }

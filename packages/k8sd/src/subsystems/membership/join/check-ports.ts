@@ -5,12 +5,14 @@ import { sleep } from "@k8sd/lib/wait.ts";
 import type { Role } from "../../../core/components/component.ts";
 import type { DecodedJoinToken } from "../../../core/ledger/join-token.ts";
 import type { PeerClient } from "../../../core/peers/client.ts";
-import { findClosedPorts, listPorts, neededPorts, programs } from "../../../core/peers/needed-ports.ts";
+import { findClosedPorts, listHosts, listPorts, neededPorts, programs } from "../../../core/peers/needed-ports.ts";
 
 /** The mesh takes seconds to notice that a control plane was switched off, which looks like a firewall until then. */
 const lookAgain = { times: 3, afterMs: 5_000 };
 
 const remedy = "Open them in the firewalls of these machines, then join again with the same token.";
+const ownAddresses =
+  "Control planes have to reach each other at their own addresses; public ones serve only workers and users.";
 
 /**
  * Finds all ports that a firewall closes between this node and the cluster, in both directions, before anything is written.
@@ -42,7 +44,7 @@ export async function checkPorts(
   if (text === "") return [];
   if (!preventsJoin(request.role, theirs, answer)) return [`a firewall closes TCP ports: ${text}`];
   throw new AppError("conflict", `cannot join: a firewall closes TCP ports that the cluster needs: ${text}`, {
-    remedy,
+    remedy: request.role !== "worker" && hasSilentNode(theirs, answer) ? `${remedy} ${ownAddresses}` : remedy,
   });
 }
 
@@ -61,7 +63,7 @@ function preventsJoin(role: Role, theirs: readonly NeededPort[], { closed, neede
 }
 
 function describeClosed(theirs: readonly NeededPort[], { from, closed }: CheckPortsResponse): string {
-  const groups = [...Map.groupBy(theirs, ({ node, address }) => `${node} (${address})`)].map(
+  const groups = [...Map.groupBy(theirs, (port) => `${port.node} (${listHosts(port)})`)].map(
     ([node, ports]) => `on ${node} for this node ${listPorts(ports)}`,
   );
   return [...groups, ...(closed.length === 0 ? [] : [`on this node for ${from} ${listPorts(closed)}`])].join("; ");
@@ -73,7 +75,7 @@ function describeClosed(theirs: readonly NeededPort[], { from, closed }: CheckPo
  */
 export async function explainUnreachable(
   error: unknown,
-  { addresses, role }: DecodedJoinToken,
+  { addresses, fallbacks, role }: DecodedJoinToken,
   request: ReserveRequest,
   signal: AbortSignal,
 ): Promise<unknown> {
@@ -83,12 +85,18 @@ export async function explainUnreachable(
     const address = splitHostPort(k8sdAddress)?.host ?? "";
     return { name: address, role: as, addresses: [address], k8sdAddress };
   };
-  const needed = addresses.flatMap((address) => neededPorts(role, target(address, "control-plane"), cluster));
+  const needed = (fallbacks ?? addresses).flatMap((address) =>
+    neededPorts(role, target(address, "control-plane"), cluster),
+  );
   const closed = await findClosedPorts(needed, signal);
   if (!closed.some(({ program }) => program === programs.api)) return error;
   const own = neededPorts("control-plane", target(request["k8sd-address"], role), cluster);
+  const elsewhere =
+    fallbacks === undefined && role === "worker"
+      ? ". If they are in another network, run 'k8s set-address --public-address ADDRESS' on a control plane and create a new token"
+      : "";
   return new AppError(error.kind, error.message, {
     cause: error.cause,
-    remedy: `Check the network and the firewalls: this node needs the TCP ports ${listPorts(closed)} of these machines, and they need ${listPorts(own)} of this node`,
+    remedy: `Check the network and the firewalls: this node needs the TCP ports ${listPorts(closed)} of these machines, and they need ${listPorts(own)} of this node${elsewhere}`,
   });
 }

@@ -4,6 +4,7 @@ import { sleep } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
 import { readMachineNetwork } from "../../../core/host/machine-network.ts";
 import { decodeJoinToken } from "../../../core/ledger/join-token.ts";
+import { allOf } from "../../../core/ledger/member-addresses.ts";
 import type { NodeKey } from "../../../core/node/key.ts";
 import type { Self } from "../../../core/node/record.ts";
 import { oncePerRequest } from "../../../core/operations/deferred.ts";
@@ -61,12 +62,12 @@ export function createJoin(deps: JoinStarterDeps) {
       if (!wasMember && member === order.name) return undefined;
       throw new AppError("already-initialised", `node ${JSON.stringify(member)} is part of the cluster`);
     }
-    const preferred = await addressTowards(decodeJoinToken(order.token).addresses, deps.host, signal);
+    const preferred = await addressTowards(allOf(decodeJoinToken(order.token)), deps.host, signal);
     const draft = draftJoin(order, await deps.versions(signal), deps, preferred);
     const { dns } = readSans(draft.node.extraSans, "extra-sans");
     const identity = deps.nodeKey.certificate(order.name, dns);
-    const { addresses, fingerprint } = draft.token;
-    const link = createPeerClient({ addresses, fingerprint, identity, retryForMs });
+    const { addresses, fallbacks = [], fingerprint } = draft.token;
+    const link = createPeerClient({ addresses, fallbacks, fingerprint, identity, retryForMs });
     const { inUse } = await readMachineNetwork(deps.host, routeProtocol, signal);
     const refuse = ({ network }: CheckPortsResponse) => void (network && refuseRanges({ network }, inUse));
     const portNotes = await checkPorts(link, draft.request, signal, refuse).catch(async (error: unknown) => {

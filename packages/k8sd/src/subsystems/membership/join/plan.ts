@@ -1,3 +1,4 @@
+import { listenAddressOf } from "../../../core/ledger/member-addresses.ts";
 import { datastoreService, type LocalNode, serviceStages } from "../../../core/node/record.ts";
 import { operationType, type Plan } from "../../../core/operations/plan.ts";
 import type { BootstrapSecret, BootstrapStep } from "../bootstrap/plan.ts";
@@ -61,7 +62,7 @@ export function planJoin(
       : []),
     ...later.flatMap(bringUp),
     ...(input.kubernetes ? [{ kind: "import-images", title: "Import images", args: null } as const] : []),
-    { kind: "open-listener", title: "Open the cluster listener", args: { address: spec.k8sdAddress } },
+    { kind: "open-listener", title: "Open the cluster listener", args: { address: listenAddressOf(spec) } },
     { kind: "admit", title: "Become a member", args: null },
   ];
   return {

@@ -19,6 +19,7 @@ import { parseControlPlaneJoinConfig, parseWorkerJoinConfig } from "../../../cor
 import { isPostgresUrl } from "../../../core/datastore/external/postgres-url.ts";
 import type { NetworkInUse } from "../../../core/host/machine-network.ts";
 import { type DecodedJoinToken, decodeJoinToken } from "../../../core/ledger/join-token.ts";
+import { apiServersOf, k8sdTargetsOf } from "../../../core/ledger/member-addresses.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
 import { peerUrl } from "../../../core/node/datastore-spec.ts";
 import type { NodeKey } from "../../../core/node/key.ts";
@@ -29,6 +30,7 @@ import { createCsr } from "../../../core/pki/csr.ts";
 import { generateKey, privateKeyPem } from "../../../core/pki/keys.ts";
 import { noNames } from "../../../core/pki/name-encoding.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
+import { knownMembers } from "../known-member.ts";
 import type { JoinInput, JoinSecret } from "./plan.ts";
 
 export interface JoinOrder {
@@ -96,6 +98,7 @@ export function draftJoin(
       role: token.role,
       addresses,
       "k8sd-address": address.text,
+      ...(node.publicAddress === undefined ? {} : { "public-address": node.publicAddress }),
       "mesh-peer": deps.nodeKey.meshPeer,
       versions: { ...versions },
       requests,
@@ -162,9 +165,11 @@ export function prepareJoin(
   const pki: SuppliedPki = { ...answer.pki, ...draft.secret };
   const [address = ""] = request.addresses;
   const loopback = loopbackOf(deps.host);
-  const controlPlanes = answer.members.filter(
+  const controlPlanes = knownMembers(answer.members).filter(
     ({ role, state, id }) => role === "control-plane" && state === "active" && id !== answer.id,
   );
+  const known = k8sdTargetsOf(controlPlanes);
+  const { fallbacks: apiServerFallbacks } = apiServersOf(config, controlPlanes);
   const { certificates: _files, ...nodeConfig } = node;
   const record: Omit<JoinInput, "spec"> = {
     nodeId: answer.id,
@@ -186,8 +191,10 @@ export function prepareJoin(
     skewMs,
     via: {
       fingerprint: token.fingerprint,
-      addresses: [...new Set([...controlPlanes.map((member) => member["k8sd-address"]), ...token.addresses])],
+      ...known,
+      addresses: [...new Set([...known.addresses, ...token.addresses])],
       apiServers: answer["api-servers"].filter((server) => splitHostPort(server)?.host !== address),
+      ...(apiServerFallbacks && { apiServerFallbacks }),
     },
   };
   const input: JoinInput = describeNode(record, nodeFacts(deps));

@@ -32,6 +32,7 @@ export function reservationFor(
     ...(meshPeer === undefined ? {} : { meshPeer }),
     addresses,
     k8sdAddress,
+    ...(claim.publicAddress === undefined ? {} : { publicAddress: claim.publicAddress }),
     role,
     state: "reserved",
     incarnation: (before?.value.incarnation ?? 0) + 1,
@@ -58,7 +59,16 @@ export function reservationFor(
 }
 
 /** Updates the addresses and versions of a member that requests its reservation again. */
-export function asClaimed(member: StoredMember, { addresses, k8sdAddress, meshPeer, versions }: Claim): StoredMember {
-  const next = { ...member, addresses, k8sdAddress, versions, ...(meshPeer === undefined ? {} : { meshPeer }) };
+export function asClaimed(member: StoredMember, claim: Claim): StoredMember {
+  const { addresses, k8sdAddress, publicAddress, meshPeer, versions } = claim;
+  const { publicAddress: _former, ...rest } = member;
+  const next = {
+    ...rest,
+    addresses,
+    k8sdAddress,
+    versions,
+    ...(publicAddress === undefined ? {} : { publicAddress }),
+    ...(meshPeer === undefined ? {} : { meshPeer }),
+  };
   return isDeepStrictEqual(next, member) ? member : next;
 }

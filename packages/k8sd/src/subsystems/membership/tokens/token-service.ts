@@ -5,6 +5,7 @@ import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { encodeJoinToken } from "../../../core/ledger/join-token.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
+import { k8sdTargetsOf, type Targets } from "../../../core/ledger/member-addresses.ts";
 import { type JoinTokenRecord, tokenState } from "../../../core/ledger/token-rules.ts";
 import { type ContactOf, replaceRemedy } from "../../../core/mesh/contact.ts";
 import type { Connections } from "../../../core/node/connections.ts";
@@ -94,18 +95,16 @@ export function createTokenService(deps: TokenServiceDeps): TokenService {
     });
   }
 
-  async function joinAddresses(signal: AbortSignal): Promise<readonly string[]> {
+  async function joinTargets(signal: AbortSignal): Promise<Targets> {
     const members = await createLedger(await deps.connections().datastore()).members(signal);
-    return members
-      .filter(({ role, state }) => role === "control-plane" && state === "active")
-      .map(({ k8sdAddress }) => k8sdAddress);
+    return k8sdTargetsOf(members.filter(({ role, state }) => role === "control-plane" && state === "active"));
   }
 
   return {
     create: async (order, caller, signal) => {
       if (order.name !== "") await refuseTakenName(order.name, signal);
-      const addresses = await joinAddresses(signal);
-      if (addresses.length === 0) {
+      const targets = await joinTargets(signal);
+      if (targets.addresses.length === 0) {
         throw new AppError("unavailable", "cannot create a join token: the datastore has no record of the cluster", {
           remedy: "Run 'k8s status' to see what is missing.",
         });
@@ -113,7 +112,7 @@ export function createTokenService(deps: TokenServiceDeps): TokenService {
       await sweep(signal);
       const { secret } = await (await tokens()).create(order, caller, signal);
       const certificate = await readFile(deps.clusterCert, "utf8");
-      return encodeJoinToken({ role: order.role, secret, fingerprint: fingerprint(certificate), addresses });
+      return encodeJoinToken({ role: order.role, secret, fingerprint: fingerprint(certificate), ...targets });
     },
     list: async (signal) => {
       await sweep(signal);
