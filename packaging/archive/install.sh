@@ -139,10 +139,9 @@ check_machine() {
       *) problem "$commands/k8s is another program" "Rename it, because k8sd's command has this name." ;;
     esac
   fi
-  for program in ip iptables; do
-    command -v "$program" >/dev/null ||
-      problem "the program $program is missing" "Install it, for example with 'sudo apt-get install iproute2 iptables'."
-  done
+  command -v ip >/dev/null || problem "the program ip is missing" "Install the package iproute2 (iproute on RHEL)."
+  command -v iptables >/dev/null || command -v nft >/dev/null ||
+    problem "the programs nft and iptables are missing" "Install the package nftables."
   # kubelet evicts Pods when less than 1 GiB is free.
   # shellcheck disable=SC2154 # the file "release" sets revision
   if [ ! -d "$programs/$revision" ] && ! can_link; then

@@ -157,6 +157,8 @@ const purposes: Keys<NodeFiles> = {
   },
   sysctlD: "kernel settings, in `NUMBER-k8s.conf`",
   modulesLoadD: "kernel modules, in `k8sd.conf`",
+  firewalldPolicies: "`k8sd-forward.xml` and `k8sd-input.xml`, if firewalld is installed",
+  networkManagerConfig: "the interfaces that NetworkManager leaves alone, if it is installed",
   systemdUnits: "units of the services, without snap",
   waitingSnaps: "a snap that waits for [`k8s upgrade`](../install.md#upgrade)",
   snapshots: "default directory of [snapshots](../backup.md)",

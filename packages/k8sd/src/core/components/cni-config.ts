@@ -25,6 +25,11 @@ export function isOtherNetwork(text: string): boolean {
   }
 }
 
+/** By itself, the plugin for host ports takes iptables whenever the program exists, even if the kernel lacks its modules. */
+export function portmapPlugin({ network }: Pick<NodeSpec, "network">) {
+  return { type: "portmap", ...(network.firewall === "nftables" && { backend: "nftables" }) };
+}
+
 /** The plugin's default. */
 const defaultMtu = 1500;
 
@@ -64,7 +69,7 @@ export function renderCniConfig(node: NodeSpec): readonly TextFileSpec[] {
           routes: nodePodCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })),
         },
       },
-      { type: "portmap", capabilities: { portMappings: true }, snat: true },
+      { ...portmapPlugin(node), capabilities: { portMappings: true }, snat: true },
       { type: "bandwidth", capabilities: { bandwidth: true } },
     ],
   };

@@ -1,3 +1,4 @@
+import type { FirewallBackend } from "../host/firewall-backend.ts";
 import type { Paths } from "../host/paths.ts";
 import type { ServiceSpec } from "../host/services/service-manager.ts";
 import type { NodeRole } from "../pki/node-identity.ts";
@@ -26,6 +27,8 @@ export interface NodeSpec {
     /** The node's Pod ranges (built-in network); empty until they are known. */
     readonly nodePodCidrs: readonly string[];
     readonly kubeProxyEnabled: boolean;
+    /** iptables when absent. */
+    readonly firewall?: FirewallBackend;
   };
   readonly securePort: number;
   readonly authorizationMode: string;

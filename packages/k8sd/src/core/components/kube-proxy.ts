@@ -18,7 +18,9 @@ function render(node: NodeSpec) {
       "--metrics-bind-address": hostPort(node.loopback, 10249),
       "--profiling": "false",
       // kube-proxy's own default will become nftables.
-      "--proxy-mode": "iptables",
+      "--proxy-mode": node.network.firewall ?? "iptables",
+      // As on other nodes. In this mode, the default is the node's own address alone.
+      "--nodeport-addresses": node.network.firewall === "nftables" ? "0.0.0.0/0,::/0" : undefined,
       ...(node.machine.conntrackWritable ? {} : leaveConntrackAlone),
     },
   });
@@ -41,32 +43,49 @@ export const kubeProxy: ComponentSpec = {
   wanted: (node) => node.network.kubeProxyEnabled,
   render,
   async ready(node, signal) {
-    const { service } = render(node);
-    const endpoint = (flag: string, port: number): string | undefined => {
-      const address = effectiveArgument(service, flag, "");
-      const bound = splitHostPort(address) ?? { host: address, port };
-      if (address === "" || bound.port === 0) return undefined;
-      return `http://${hostPort(reachedAt(bound.host, node.loopback), bound.port)}`;
-    };
-    const metrics = endpoint("--metrics-bind-address", 10249);
-    const health = endpoint("--healthz-bind-address", 10256);
-    const check = async (abort: AbortSignal): Promise<true | undefined> => {
-      // The health endpoints answer 200 before the first rules are written, and /healthz never does on a node that is being
-      // deleted. Only the metrics tell when Services work.
-      if (metrics !== undefined) {
-        const { body } = await probe({ url: `${metrics}/metrics`, signal: abort, largestAnswer: largestMetrics });
-        return hasRules(body, node.network.podCidrs) || undefined;
-      }
-      return health === undefined ? true : healthy({ url: `${health}/livez`, signal: abort });
-    };
-    await poll(check, {
+    await poll(async (abort) => (await isServing(node, abort)) || undefined, {
       what: "see the rules of kube-proxy for Services",
       deadlineMs: rulesMs,
       signal,
-      remedy: "Look at the log of kube-proxy.",
+      remedy:
+        node.network.firewall === "nftables" && proxyModeOf(node) !== "nftables"
+          ? "Remove the argument --proxy-mode of kube-proxy: iptables does not work on this node."
+          : "Look at the log of kube-proxy.",
     });
   },
 };
+
+/** The mode after the user's arguments. */
+export function proxyModeOf(node: NodeSpec): string {
+  return effectiveArgument(render(node).service, "--proxy-mode", "iptables");
+}
+
+/** False while kube-proxy is down or has not written its first rules. */
+export function hasWrittenRules(node: NodeSpec, signal: AbortSignal): Promise<boolean> {
+  return isServing(node, signal).catch(() => {
+    signal.throwIfAborted();
+    return false;
+  });
+}
+
+async function isServing(node: NodeSpec, signal: AbortSignal): Promise<boolean> {
+  const { service } = render(node);
+  const endpoint = (flag: string, port: number): string | undefined => {
+    const address = effectiveArgument(service, flag, "");
+    const bound = splitHostPort(address) ?? { host: address, port };
+    if (address === "" || bound.port === 0) return undefined;
+    return `http://${hostPort(reachedAt(bound.host, node.loopback), bound.port)}`;
+  };
+  const metrics = endpoint("--metrics-bind-address", 10249);
+  const health = endpoint("--healthz-bind-address", 10256);
+  // The health endpoints answer 200 before the first rules are written, and /healthz never does on a node that is being
+  // deleted. Only the metrics tell when Services work.
+  if (metrics !== undefined) {
+    const { body } = await probe({ url: `${metrics}/metrics`, signal, largestAnswer: largestMetrics });
+    return hasRules(body, node.network.podCidrs);
+  }
+  return health === undefined || healthy({ url: `${health}/livez`, signal });
+}
 
 /** True when the rules of each IP family of the Pods have been written. */
 function hasRules(metrics: string, podCidrs: readonly string[]): boolean {

@@ -132,6 +132,8 @@ export function createPaths(options: PathsOptions) {
     },
     sysctlD: join(root, "etc/sysctl.d"),
     modulesLoadD: join(root, "etc/modules-load.d"),
+    firewalldPolicies: join(root, "etc/firewalld/policies"),
+    networkManagerConfig: join(root, "etc/NetworkManager/conf.d/k8sd.conf"),
     systemdUnits: join(root, "etc/systemd/system"),
     /** Layers, process records and logs of the `supervisor` service manager. */
     supervisor: {

@@ -3,6 +3,7 @@ import { access, readFile, readlink, stat, statfs } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 
 import { AppError, errorCode, errorText, isMissingFile } from "@k8sd/lib/app-error.ts";
+import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import type { Conflict, Preflight } from "./host.ts";
 import { checkExecutable, checkOverlay } from "./preflight-mounts.ts";
 import { checkPorts } from "./preflight-ports.ts";
@@ -161,7 +162,7 @@ async function checkControllers(options: PreflightOptions): Promise<Conflict | u
     if (missing.length === 0) return undefined;
     return {
       message: `the kernel has no cgroup controller for ${missing.join(", ")}`,
-      remedy: "Enable them: remove cgroup_disable= from the kernel command line, or delegate them to this container.",
+      remedy: await controllersRemedy(missing, options.proc),
     };
   } catch (error) {
     return {
@@ -169,6 +170,15 @@ async function checkControllers(options: PreflightOptions): Promise<Conflict | u
       remedy: `Mount the cgroup file system at ${options.cgroupMount}.`,
     };
   }
+}
+
+async function controllersRemedy(missing: readonly string[], proc: string): Promise<string> {
+  // The firmware adds cgroup_disable=memory by itself, so no file has anything to remove.
+  if ((await readTextOrEmpty(join(proc, "device-tree/model"))).startsWith("Raspberry Pi")) {
+    const words = missing.map((name) => `cgroup_enable=${name}`).join(" ");
+    return `Append '${words}' to the line in /boot/firmware/cmdline.txt, and reboot.`;
+  }
+  return "Enable them: remove cgroup_disable= from the kernel command line, or delegate them to this container.";
 }
 
 async function controllersV2(mount: string): Promise<ReadonlySet<string>> {

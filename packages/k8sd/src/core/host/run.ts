@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";
-import { AppError } from "@k8sd/lib/app-error.ts";
+import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import { execa } from "execa";
 import type { RunOptions, RunResult } from "./host.ts";
 import { dropOomProtection } from "./oom-score.ts";
@@ -21,7 +21,8 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
     options.signal.throwIfAborted();
     // Computed deadlines have fractions, which `execa` refuses.
     const timeoutMs = Math.ceil(options.timeoutMs ?? 30_000);
-    await using input = options.input === undefined ? undefined : await unnamedFile(options.input);
+    await using input =
+      options.input === undefined ? undefined : await unnamedFile(options.input).catch(refuseInput(argv));
     const child = execa(program, args, {
       env: { ...baseEnv, ...options.env },
       timeout: timeoutMs,
@@ -71,6 +72,17 @@ async function unnamedFile(content: string): Promise<FileHandle> {
     await file.close();
     await unlink(path);
   }
+}
+
+function refuseInput(argv: readonly string[]): (cause: unknown) => never {
+  return (cause) => {
+    const remedy =
+      errorCode(cause) === "ENOSPC"
+        ? "Delete files in /dev/shm, or enlarge it."
+        : "Mount it with 'mkdir -p /dev/shm && mount -t tmpfs -o mode=1777 tmpfs /dev/shm'.";
+    const message = `cannot run ${commandName(argv)}: its input cannot be written to /dev/shm`;
+    throw new AppError("internal", message, { cause, remedy });
+  };
 }
 
 function failure(

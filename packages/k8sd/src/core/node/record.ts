@@ -1,5 +1,6 @@
 import type { DatastoreSpec, NodeSpec, Role, Signing } from "../components/component.ts";
 import type { ClusterConfig, NodeConfig } from "../config/types.ts";
+import type { FirewallBackend } from "../host/firewall-backend.ts";
 import type { RecoveryRecord } from "../ledger/records.ts";
 import type { NodeIdentity } from "../node-db/identity.ts";
 
@@ -21,6 +22,8 @@ export interface NodeRecord {
   readonly k8sdAddress: string;
   /** The node's Pod ranges (built-in network). */
   readonly nodePodCidrs: readonly string[];
+  /** Chosen when the machine became a node; iptables when absent. */
+  readonly firewall?: FirewallBackend | undefined;
   readonly datastore: DatastoreSpec;
   /** The CA keys on this node. */
   readonly signing: Signing;

@@ -57,6 +57,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"]
       nodePodCidrs: record.nodePodCidrs,
       // The built-in network needs kube-proxy for Services; the setting applies to other networks.
       kubeProxyEnabled: config.network.enabled || config.network["kube-proxy-enabled"],
+      ...(record.firewall && { firewall: record.firewall }),
     },
     securePort: config.apiserver.port,
     authorizationMode: config.apiserver["authorization-mode"],

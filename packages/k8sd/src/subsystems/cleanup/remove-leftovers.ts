@@ -1,13 +1,18 @@
 import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { isKind } from "@k8sd/lib/app-error.ts";
 import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { removeFile } from "@k8sd/lib/write-file.ts";
 import { bridgeName, cniConfigName, isOtherNetwork } from "../../core/components/cni-config.ts";
 import { podShutdownFile } from "../../core/components/pod-shutdown.ts";
 import { removePods } from "../../core/components/runtime-pods.ts";
 import { podNamespaces, removeContainers, removeNamespace } from "../../core/host/containers.ts";
+import { tryIptables } from "../../core/host/firewall-backend.ts";
 import type { Host } from "../../core/host/host.ts";
+import { removeNetworkManagerConfig } from "../network/cni/network-manager.ts";
 import { firewallPrograms } from "../network/firewall/firewall-programs.ts";
+import { removeFirewalldPolicies } from "../network/firewall/firewalld.ts";
+import { hostPortTables } from "../network/firewall/host-ports.ts";
 import { ipvsInterface, isOnlyKubernetes } from "../network/firewall/ipvs-services.ts";
 import { ownTables } from "../network/firewall/nft-table.ts";
 import { withoutKubernetes } from "../network/firewall/remove-firewall-rules.ts";
@@ -40,6 +45,7 @@ const leftovers: Readonly<Record<string, (host: Cleaned, signal: AbortSignal) =>
     // kubelet is stopped and cannot start the Pods again. containerd still runs and releases their network resources.
     await removePods(host.paths.containerd.socket, signal);
     await cleanRoutes(host, signal);
+    await cleanSettingsOfOthers(host, signal);
     await cleanFirewall(host, signal);
     await stopPodSlices(host, signal);
   },
@@ -63,6 +69,7 @@ export async function cleanContainers(host: Cleaned, signal: AbortSignal): Promi
 export async function cleanNetwork(host: Cleaned, signal: AbortSignal): Promise<void> {
   await cleanRoutes(host, signal);
   await host.run(["ip", "link", "delete", bridgeName], { signal, okExitCodes: [1] });
+  await cleanSettingsOfOthers(host, signal);
   await cleanAfter("kube-proxy", host, signal);
   await removeCniConfig(host);
 }
@@ -87,14 +94,33 @@ async function cleanRoutes(host: Cleaned, signal: AbortSignal): Promise<void> {
   }
 }
 
+async function cleanSettingsOfOthers(host: Cleaned, signal: AbortSignal): Promise<void> {
+  await removeFirewalldPolicies(host, signal);
+  await removeNetworkManagerConfig(host, signal);
+}
+
 async function cleanFirewall(host: Cleaned, signal: AbortSignal): Promise<void> {
   for (const name of Object.values(ownTables)) await deleteTable(name.split(" "), host, signal);
+  for (const name of hostPortTables) {
+    const table = name.split(" ");
+    const listed = await host.run(["nft", "list", "table", ...table], { signal }).catch(() => signal.throwIfAborted());
+    // Containers of other networks may still have ports there.
+    if (listed && !/\bdnat\b/.test(listed.stdout)) await deleteTable(table, host, signal);
+  }
   for (const family of [4, 6] as const) {
-    for (const program of await firewallPrograms(family, host, signal)) {
-      const { stdout } = await host.run([`${program}-save`], { signal });
-      const input = withoutKubernetes(stdout);
-      if (input !== "") await host.run([`${program}-restore`, "--noflush"], { signal, input });
-    }
+    await cleanIptables(family, host, signal).catch(async (error: unknown) => {
+      // Where iptables does not work, it has no rules.
+      const failure = await tryIptables(family, host, signal);
+      if (!isKind(error, "not-found") && failure?.kind !== "refused") throw error;
+    });
+  }
+}
+
+async function cleanIptables(family: 4 | 6, host: Cleaned, signal: AbortSignal): Promise<void> {
+  for (const program of await firewallPrograms(family, host, signal)) {
+    const { stdout } = await host.run([`${program}-save`], { signal });
+    const input = withoutKubernetes(stdout);
+    if (input !== "") await host.run([`${program}-restore`, "--noflush"], { signal, input });
   }
 }
 

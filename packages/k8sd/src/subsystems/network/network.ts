@@ -6,8 +6,12 @@ import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
 import type { NetworkApi } from "./api.ts";
+import { configureNetworkManager } from "./cni/network-manager.ts";
 import { applyPodFirewall } from "./firewall/apply-pod-firewall.ts";
+import { applyPodTable } from "./firewall/apply-pod-table.ts";
+import { configureFirewalld } from "./firewall/firewalld.ts";
 import { preventSpoofing } from "./firewall/prevent-spoofing.ts";
+import { restoreServiceRules } from "./firewall/restore-service-rules.ts";
 import { followNameServers } from "./follow-name-servers.ts";
 import { enforcePolicies } from "./policies/enforce-policies.ts";
 import { checkPodNetwork } from "./probe/check-pod-network.ts";
@@ -63,8 +67,10 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
     });
     return [
       routePods(nodeId, { run: host.run, members, tunnelPort: port, encryption, kernelRoutes: readKernelRoutes }),
-      filterTunnels({ host, members, tunnelPort: port }),
-      applyPodFirewall(spec, host),
+      filterTunnels({ host, notices, members, tunnelPort: port }),
+      member.node.firewall === "nftables" ? applyPodTable(spec, host) : applyPodFirewall(spec, host),
+      configureFirewalld(spec, host, log),
+      configureNetworkManager(host),
       spoofing,
       enforcePolicies(spec, { host, notices, kube: member.kubeAs("proxy") }),
       member.afterApiServer(check),
@@ -86,6 +92,7 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       return [
         enableForwarding(core.self, core),
         routeServices(spec, host),
+        restoreServiceRules(spec, core),
         ...(hasPodNetwork(member.node) ? podNetworkControllers(member) : []),
       ];
     },

@@ -7,6 +7,7 @@ import { fromJoin } from "../../../core/config/from-bootstrap.ts";
 import { type ClusterConfig, clusterConfig, type ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { validate } from "../../../core/config/validate.ts";
 import { revisionLeap } from "../../../core/datastore/etcd/restore.ts";
+import type { FirewallBackend } from "../../../core/host/firewall-backend.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Paths } from "../../../core/host/paths.ts";
 import { podCidrsOf } from "../../../core/ledger/member-facts.ts";
@@ -141,6 +142,7 @@ export interface NewNode {
   readonly recovery: RecoveryRecord;
   readonly podSubnetIndex: number;
   readonly kubernetes: boolean;
+  readonly firewall: FirewallBackend;
   /** Milliseconds since the Unix epoch. */
   readonly now: number;
 }
@@ -179,6 +181,7 @@ export function prepareRebuild(
       role: "control-plane",
       k8sdAddress: address.text,
       nodePodCidrs: podCidrsOf(config, order),
+      firewall: order.firewall,
       datastore: existingCluster(newDatastore(parts, loopbackOf(deps.host))),
       signing: signingOf(pki),
       nodeConfig,

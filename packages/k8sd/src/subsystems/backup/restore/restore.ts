@@ -4,6 +4,7 @@ import type { RestorePlan, RestoreResponse } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { sizeIfThere } from "@k8sd/lib/read-file.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
+import { chooseFirewall } from "../../../core/host/firewall-backend.ts";
 import { conflictsError } from "../../../core/host/preflight.ts";
 import { isOwnDisk } from "../../../core/host/remove-tree.ts";
 import type { RecoveryRecord, StoredMember } from "../../../core/ledger/records.ts";
@@ -188,10 +189,11 @@ export function createRestore(deps: RestoreDeps, revocations: Pick<RevocationsCo
     const podSubnetIndex = podSubnetIndexOf(saved, node);
     const { kubernetes } = deps;
     const { address, name } = order;
+    const firewall = await chooseFirewall(deps, signal);
     const now = deps.now();
     const { input, pki } = prepareRebuild(
       saved,
-      { id, name, address, engine, epoch, recovery, podSubnetIndex, kubernetes, now },
+      { id, name, address, engine, epoch, recovery, podSubnetIndex, kubernetes, firewall, now },
       deps,
     );
     return {

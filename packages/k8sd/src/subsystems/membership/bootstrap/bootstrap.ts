@@ -1,6 +1,7 @@
 import type { NodeStatus } from "@k8sd/api-types";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Core } from "../../../core/core.ts";
+import { chooseFirewall } from "../../../core/host/firewall-backend.ts";
 import { readMachineNetwork } from "../../../core/host/machine-network.ts";
 import { readArgs } from "../../../core/host/services/read-args.ts";
 import { deferredRun } from "../../../core/operations/deferred.ts";
@@ -21,14 +22,20 @@ export type Bootstrap = (order: BootstrapOrder, options: { readonly requestId: s
 /** Upper limit of a caller's timeout. */
 const maxBootstrapMs = 3_600_000;
 const readNetworkMs = 10_000;
+const chooseFirewallMs = 60_000;
 
 export function createBootstrap(deps: BootstrapStarterDeps): Bootstrap {
   const { host, runner } = deps;
 
   async function begin(order: BootstrapOrder, requestId: string): Promise<OperationRun> {
+    const [network, firewall] = await Promise.all([
+      readMachineNetwork(host, routeProtocol, AbortSignal.timeout(readNetworkMs)),
+      chooseFirewall(deps, AbortSignal.timeout(chooseFirewallMs)),
+    ]);
     const { input, secret, notes } = prepareBootstrap(order, {
       host,
-      network: await readMachineNetwork(host, routeProtocol, AbortSignal.timeout(readNetworkMs)),
+      network,
+      firewall,
       apiServerArgs: Object.fromEntries(await readArgs(host.paths, "kube-apiserver")),
       machine: deps.machine,
       kubernetes: deps.kubernetes,

@@ -2,13 +2,14 @@ import { parseArgs } from "node:util";
 import { errorReport } from "@k8sd/lib/app-error.ts";
 import { inspectMachine } from "../../../core/components/inspect-machine.ts";
 import { createHost } from "../../../core/host/create-host.ts";
+import { chooseFirewall } from "../../../core/host/firewall-backend.ts";
 import type { Host } from "../../../core/host/host.ts";
 import { readMachineNetwork } from "../../../core/host/machine-network.ts";
 import { snapDirectories } from "../../../core/host/paths.ts";
 import { serviceStages } from "../../../core/node/record.ts";
 import { readMade } from "../../cleanup/files-of-node.ts";
 import { routeProtocol } from "../../network/routing/route-protocol.ts";
-import { findConflicts } from "./check-host.ts";
+import { checkHost } from "./check-host.ts";
 import { prepareBootstrap } from "./prepare.ts";
 
 /**
@@ -39,6 +40,7 @@ export async function checkMachine(
     {
       host,
       network: await readMachineNetwork(host, routeProtocol, signal),
+      firewall: await chooseFirewall({ host, kubernetes: true }, signal),
       machine: await inspectMachine(),
       kubernetes: true,
       nodeId: "",
@@ -46,10 +48,10 @@ export async function checkMachine(
     },
   );
   const services = serviceStages(input).flat();
-  const conflicts = await findConflicts({ input, services, secret }, host, signal);
+  const { conflicts, notes: limits } = await checkHost({ input, services, secret }, host, signal);
   const problems = conflicts.map(({ message, remedy }) => `- ${message}. ${remedy}\n`);
   if (problems.length > 0) return { ok: false, text: `This machine cannot be a node yet:\n${problems.join("")}` };
-  const remarks = notes.map((note) => `- ${note}\n`);
+  const remarks = [...notes, ...limits].map((note) => `- ${note}\n`);
   return {
     ok: true,
     text: `This machine can be a node, with the address ${input.spec.k8sdAddress}.\n${remarks.join("")}`,

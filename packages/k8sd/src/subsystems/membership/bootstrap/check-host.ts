@@ -3,9 +3,11 @@ import { exists } from "@k8sd/lib/read-file.ts";
 import { enabledComponents } from "../../../core/components/all-components.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { snapshotterOf } from "../../../core/components/containerd-config.ts";
+import { proxyModeOf } from "../../../core/components/kube-proxy.ts";
 import { portNeeds } from "../../../core/components/ports.ts";
 import { isEncrypted } from "../../../core/config/encryption.ts";
 import type { Conflict, Host, PortNeed } from "../../../core/host/host.ts";
+import { checkNetwork, type Findings } from "../../../core/host/preflight-network.ts";
 import { listenAddressOf } from "../../../core/ledger/member-addresses.ts";
 import { foreignFiles } from "../../../core/node/create-files.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
@@ -18,12 +20,33 @@ import { nodeFiles } from "./node-files.ts";
 /** Space for programs, images and a log. */
 const neededDiskBytes = 1024 ** 3;
 
-/** Finds reasons why this machine cannot run the node. Changes nothing. */
-export async function findConflicts(
-  node: { readonly input: LocalNode; readonly services: readonly string[]; readonly secret: SuppliedPki },
-  host: Pick<Host, "paths" | "preflight" | "run">,
-  signal: AbortSignal,
-): Promise<readonly Conflict[]> {
+interface NewNode {
+  readonly input: LocalNode;
+  readonly services: readonly string[];
+  readonly secret: SuppliedPki;
+}
+
+type Machine = Pick<Host, "paths" | "preflight" | "run">;
+
+/** Finds reasons why this machine cannot run the node, or only with limits. Changes nothing. */
+export async function checkHost(node: NewNode, host: Machine, signal: AbortSignal): Promise<Findings> {
+  const [conflicts, network] = await Promise.all([
+    findConflicts(node, host, signal),
+    checkNetworkOf(node.input, host, signal),
+  ]);
+  return { conflicts: [...conflicts, ...network.conflicts], notes: network.notes };
+}
+
+async function checkNetworkOf({ spec, kubernetes }: LocalNode, host: Machine, signal: AbortSignal): Promise<Findings> {
+  // A node with a root of its own leaves the machine's kernel alone.
+  if (!kubernetes || host.paths.root !== "/") return { conflicts: [], notes: [] };
+  const { firewall = "iptables", builtIn, kubeProxyEnabled, podCidrs } = spec.network;
+  const families = podCidrs.map((cidr) => (cidr.includes(":") ? 6 : 4));
+  const proxyMode = kubeProxyEnabled ? proxyModeOf(spec) : undefined;
+  return checkNetwork({ firewall, proxyMode, builtIn, families }, host, signal);
+}
+
+async function findConflicts(node: NewNode, host: Machine, signal: AbortSignal): Promise<readonly Conflict[]> {
   const { input, services: names } = node;
   const { spec } = input;
   const { paths } = host;

@@ -24,7 +24,7 @@ import { isTakenOver } from "../../cleanup/taken-over-files.ts";
 import { importImages } from "../../images/import-images.ts";
 import { cniPluginNames, installCniPlugins } from "../../network/cni/cni-plugins.ts";
 import { routerLinks } from "../../network/routing/router-links.ts";
-import { existing, findConflicts } from "./check-host.ts";
+import { checkHost, existing } from "./check-host.ts";
 import { forgetCluster } from "./external.ts";
 import { nodeFiles } from "./node-files.ts";
 import type { BootstrapSecret, BootstrapStep } from "./plan.ts";
@@ -55,9 +55,10 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
       run: async (step, context) => {
         const { services: names, notes = [] } = step.args;
         const { input, signal } = context;
-        const conflicts = await findConflicts({ input, services: names, secret: context.secret.pki }, host, signal);
-        if (conflicts.length > 0) throw conflictsError(purposeOf(input), conflicts);
-        if (notes.length > 0) context.conclude(notes.join("; "));
+        const found = await checkHost({ input, services: names, secret: context.secret.pki }, host, signal);
+        if (found.conflicts.length > 0) throw conflictsError(purposeOf(input), found.conflicts);
+        const all = [...notes, ...found.notes];
+        if (all.length > 0) context.conclude(all.join("; "));
       },
     },
 

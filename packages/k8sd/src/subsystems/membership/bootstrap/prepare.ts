@@ -13,6 +13,7 @@ import { throwProblems } from "../../../core/config/problems.ts";
 import type { ClusterConfig, ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { validate } from "../../../core/config/validate.ts";
 import { isPostgresUrl, withoutPassword } from "../../../core/datastore/external/postgres-url.ts";
+import type { FirewallBackend } from "../../../core/host/firewall-backend.ts";
 import type { MachineNetwork } from "../../../core/host/machine-network.ts";
 import { missingNameServers, withUpstream } from "../../../core/host/name-servers.ts";
 import { checkNodePki, separateSigner } from "../../../core/node/pki.ts";
@@ -41,6 +42,7 @@ export function prepareBootstrap(
   order: { readonly name: string; readonly address: string; readonly config: BootstrapConfig },
   deps: PrepareDeps & {
     readonly network: MachineNetwork;
+    readonly firewall?: FirewallBackend;
     /** The arguments that the user has put into the file of kube-apiserver. */
     readonly apiServerArgs?: Readonly<Record<string, string | undefined>>;
   },
@@ -78,6 +80,7 @@ export function prepareBootstrap(
       addresses,
       k8sdAddress: address.text,
       nodePodCidrs: podCidrs.map((cidr) => nodeSubnet(cidr, 0)),
+      firewall: deps.firewall,
       datastore: newDatastore({ name: order.name, addresses, config }, loopbackOf(host)),
       signing: {
         ca: hasKey(config.certificates, "ca"),

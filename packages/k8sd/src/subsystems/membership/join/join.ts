@@ -2,6 +2,7 @@ import type { CheckPortsResponse, Empty, OperationEvent, PrepareRequest } from "
 import { AppError, errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
+import { chooseFirewall } from "../../../core/host/firewall-backend.ts";
 import { readMachineNetwork } from "../../../core/host/machine-network.ts";
 import { decodeJoinToken } from "../../../core/ledger/join-token.ts";
 import { allOf } from "../../../core/ledger/member-addresses.ts";
@@ -68,7 +69,10 @@ export function createJoin(deps: JoinStarterDeps) {
     const identity = deps.nodeKey.certificate(order.name, dns);
     const { addresses, fallbacks = [], fingerprint } = draft.token;
     const link = createPeerClient({ addresses, fallbacks, fingerprint, identity, retryForMs });
-    const { inUse } = await readMachineNetwork(deps.host, routeProtocol, signal);
+    const [{ inUse }, firewall] = await Promise.all([
+      readMachineNetwork(deps.host, routeProtocol, signal),
+      chooseFirewall(deps, signal),
+    ]);
     const refuse = ({ network }: CheckPortsResponse) => void (network && refuseRanges({ network }, inUse));
     const portNotes = await checkPorts(link, draft.request, signal, refuse).catch(async (error: unknown) => {
       throw await explainUnreachable(error, draft.token, draft.request, signal);
@@ -80,7 +84,7 @@ export function createJoin(deps: JoinStarterDeps) {
       const answer = await link.reserve(draft.request, signal);
       reserved = true;
       const now = deps.now();
-      const { input, secret, notes } = prepareJoin(draft, answer, { ...deps, now, askedAt, inUse });
+      const { input, secret, notes } = prepareJoin(draft, answer, { ...deps, now, askedAt, inUse, firewall });
       return deps.runner.start(planJoin(input, requestId, [...notes, ...portNotes]), { secret, timeoutMs });
     } catch (error) {
       // The join has not started, so its reservation is released. A caller that gave up waiting may have one as well.

@@ -17,6 +17,7 @@ import {
 } from "../../../core/config/types.ts";
 import { parseControlPlaneJoinConfig, parseWorkerJoinConfig } from "../../../core/config/user-files.ts";
 import { isPostgresUrl } from "../../../core/datastore/external/postgres-url.ts";
+import type { FirewallBackend } from "../../../core/host/firewall-backend.ts";
 import type { NetworkInUse } from "../../../core/host/machine-network.ts";
 import { type DecodedJoinToken, decodeJoinToken } from "../../../core/ledger/join-token.ts";
 import { apiServersOf, k8sdTargetsOf } from "../../../core/ledger/member-addresses.ts";
@@ -154,6 +155,7 @@ export function prepareJoin(
     readonly now: number;
     readonly askedAt: number;
     readonly inUse: readonly NetworkInUse[];
+    readonly firewall: FirewallBackend;
   },
 ): { readonly input: JoinInput; readonly secret: JoinSecret; readonly notes: readonly string[] } {
   const { request, token, node } = draft;
@@ -183,6 +185,7 @@ export function prepareJoin(
     addresses: request.addresses,
     k8sdAddress: request["k8sd-address"],
     nodePodCidrs: answer["pod-cidrs"],
+    firewall: deps.firewall,
     datastore: joinedDatastore(request, answer, config, pki, loopback),
     signing: request.role === "worker" ? { ca: false, clientCa: false } : signingOf(pki),
     config,

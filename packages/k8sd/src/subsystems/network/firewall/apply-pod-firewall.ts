@@ -35,7 +35,7 @@ export function applyPodFirewall(spec: () => NodeSpec, host: Pick<Host, "run" | 
   /** Lets the other programs of this node repair their rules, which they do not do for each flush. */
   async function repairOthers(program: string, forward: string, signal: AbortSignal): Promise<void> {
     const nat = await list(program, "nat", signal, "PREROUTING");
-    if (!nat.includes("-j CNI-HOSTPORT-DNAT")) await restoreHostPorts(host, signal);
+    if (!nat.includes("-j CNI-HOSTPORT-DNAT")) await restoreHostPorts(spec(), host, signal);
     if (nat.includes("-j KUBE-SERVICES") && forward.includes("-j KUBE-FORWARD")) return;
     // kube-proxy writes all rules again when this chain of its own disappears, and looks for it in `mangle` alone.
     const canary = "KUBE-PROXY-CANARY";

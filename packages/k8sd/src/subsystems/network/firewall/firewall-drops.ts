@@ -1,3 +1,6 @@
+import type { FirewallBackend } from "../../../core/host/firewall-backend.ts";
+import { firewalldPolicies } from "./firewalld-policies.ts";
+
 /** Where the kernel filters: packets to this machine, or from one interface to another. */
 export type Hook = "INPUT" | "FORWARD";
 
@@ -56,23 +59,31 @@ function chainsBehind(first: readonly string[], lines: readonly string[]): Reado
   return found;
 }
 
+export const firewalldTable = "inet firewalld";
+
 export interface DroppingChain {
   /** "inet filter" */
   readonly table: string;
   readonly chain: string;
 }
 
-/** Tables of kube-proxy and k8sd, and those of iptables, which `iptables-save` shows. */
-const excludedTables = /^((ip|ip6) (filter|nat|mangle|raw|security|kube-proxy)|(inet|bridge) k8sd-\w+)$/;
+const ofKubernetes = /^(ip6? kube-proxy|(inet|bridge) k8sd-\w+)$/;
+/** `findDrops` knows exactly what these drop. */
+const ofIptables = /^ip6? (filter|nat|mangle|raw|security)$/;
 
 /**
  * Finds the chains through which packets enter nftables tables that drop or reject packets.
  * @param ruleset output of `nft list ruleset`
  */
-export function findDroppingChains(ruleset: string, hook: Hook): readonly DroppingChain[] {
+export function findDroppingChains(
+  ruleset: string,
+  hook: Hook,
+  firewall: FirewallBackend = "iptables",
+): readonly DroppingChain[] {
   return ruleset.split(/^table /m).flatMap((part) => {
     const table = /^(\S+ \S+)/.exec(part)?.[1] ?? "";
-    if (table === "" || excludedTables.test(table)) return [];
+    if (table === "" || ofKubernetes.test(table) || (firewall === "iptables" && ofIptables.test(table))) return [];
+    if (table === firewalldTable && firewalldPolicies.every((name) => part.includes(name))) return [];
     const hasRule = /^\s+(?!type ).*\b(drop|reject)\b/m.test(part);
     return part.split(/^\s+chain /m).flatMap((text) => {
       const policy = new RegExp(`type filter hook ${hook.toLowerCase()} [^;]*; policy (\\w+);`).exec(text)?.[1];

@@ -1,8 +1,10 @@
-import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { AppError, errorText, isKind } from "@k8sd/lib/app-error.ts";
 import type { Host } from "../../../core/host/host.ts";
+import { installKernelModules, installNftables } from "../../../core/host/remedies.ts";
 
 /** Family and name of the tables of nftables that belong to k8sd alone. Only the family `bridge` knows the interfaces of Pods. */
 export const ownTables = {
+  pods: "inet k8sd-pods",
   policies: "inet k8sd-policies",
   broadcasts: "bridge k8sd-broadcasts",
   sources: "bridge k8sd-sources",
@@ -13,8 +15,30 @@ type OwnTable = (typeof ownTables)[keyof typeof ownTables];
 
 /** False after a restart of the machine's firewall, which deletes all tables. */
 export async function hasTable(name: OwnTable, host: Pick<Host, "run">, signal: AbortSignal): Promise<boolean> {
+  return (await listTables(host, signal)).includes(name);
+}
+
+/** @returns family and name of each table */
+export async function listTables(host: Pick<Host, "run">, signal: AbortSignal): Promise<readonly string[]> {
   const { stdout } = await host.run(["nft", "list", "tables"], { signal });
-  return stdout.split("\n").includes(`table ${name}`);
+  return stdout.split("\n").map((line) => line.replace(/^table /, ""));
+}
+
+/** Why `nft` failed, and the remedy for this cause. */
+export function explainNftError(error: unknown): string {
+  return `${errorText(error)}. ${remedyOf(error)}`;
+}
+
+function remedyOf(error: unknown): string {
+  if (isKind(error, "not-found")) return installNftables;
+  if (error instanceof AppError && error.remedy !== undefined) return error.remedy;
+  if (isKind(error, "timeout")) return "Reduce the load of this machine; k8sd tries again.";
+  const text = errorText(error);
+  if (/not permitted|Permission denied/.test(text)) return "Let k8sd run nft with the capability CAP_NET_ADMIN.";
+  if (/not supported|No such file/.test(text)) {
+    return `The kernel needs nf_tables with the families inet and bridge. ${installKernelModules}`;
+  }
+  return "Upgrade the package nftables; if that does not help, report this message as a bug of k8sd.";
 }
 
 /**
@@ -70,12 +94,8 @@ export function createOptionalTable(name: OwnTable, host: Pick<Host, "run">) {
         problem = undefined;
       } catch (error) {
         signal.throwIfAborted();
-        const isMissing = isKind(error, "not-found");
-        const remedy = isMissing
-          ? "Install the package nftables."
-          : "The kernel needs nf_tables with the family bridge.";
         // Without the program, there is no table to delete.
-        problem = chains === "" && isMissing ? undefined : `${errorText(error)}. ${remedy}`;
+        problem = chains === "" && isKind(error, "not-found") ? undefined : explainNftError(error);
       }
       wanted = chains;
       return problem;

@@ -2,6 +2,7 @@ import { splitHostPort } from "@k8sd/lib/address.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { portNeeds } from "../../../core/components/ports.ts";
+import { renderChain } from "./nft-table.ts";
 
 /** A chain of k8sd in the machine's firewall. `remove-firewall-rules.ts` finds it by its prefix. */
 export interface PodChain {
@@ -71,8 +72,19 @@ export function podChains(node: NodeSpec, family: 4 | 6): readonly PodChain[] {
   ];
 }
 
+/** The masquerading of `podChains` for nftables. Rules that accept packets would not overrule the tables of others. */
+export function renderPodTable({ podCidrs, nodePodCidrs }: NodeSpec["network"]): string {
+  const rules = nodePodCidrs.flatMap((cidr) => {
+    const ip = cidr.includes(":") ? "ip6" : "ip";
+    const ranges = podCidrs.filter((range) => range.includes(":") === cidr.includes(":"));
+    return ranges.map((range) => `${ip} saddr ${cidr} ${ip} daddr != ${range} masquerade`);
+  });
+  // After the rules of others, as in iptables.
+  return renderChain("masquerading", ["type nat hook postrouting priority 110; policy accept;", ...rules]);
+}
+
 /** Ports of this node that Pods use: those of the Kubernetes API, kubelet and k8sd. */
-function nodePorts(node: NodeSpec): readonly number[] {
+export function nodePorts(node: NodeSpec): readonly number[] {
   const needs = portNeeds(node, ["kube-apiserver", "k8s-apiserver-proxy", "kubelet"]);
   const ports = [splitHostPort(node.k8sdAddress)?.port ?? [], needs.map(({ port }) => port)].flat();
   return [...new Set(ports)].sort((a, b) => a - b);

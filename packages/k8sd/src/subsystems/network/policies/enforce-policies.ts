@@ -10,6 +10,7 @@ import type { Notice, Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import { type PodLink, readPodLinks } from "../cni/pod-links.ts";
 import { watchPodResults } from "../cni/pod-results.ts";
+import { explainNftError } from "../firewall/nft-table.ts";
 import { type PolicyFacts, type PolicyPod, policyPod } from "./policy-rules.ts";
 import { createPolicyTable, type RefusedPolicy, type Unapplied } from "./policy-table.ts";
 
@@ -44,6 +45,8 @@ export function enforcePolicies(
   const table = createPolicyTable(spec, host);
   /** True from the start of the machine until the policies are known. */
   let isClosed: boolean | undefined;
+  /** False until this node knows of a policy. */
+  let hasPolicies = false;
   let failingSince: number | undefined;
   /** An error that the notice tells already. */
   let told: unknown;
@@ -53,7 +56,7 @@ export function enforcePolicies(
       notices.set(condition, noticeOf(await table.write(facts, signal)));
     } catch (error) {
       signal.throwIfAborted();
-      notices.set(condition, notApplied(errorText(error), remedyOf(error)));
+      notices.set(condition, notApplied(explainNftError(error)));
       told = error;
       throw error;
     }
@@ -79,6 +82,7 @@ export function enforcePolicies(
       // The first policies tell what is wrong with the program.
       return false;
     });
+    hasPolicies = isClosed;
   }
 
   async function keep(kube: KubeClient, signal: AbortSignal): Promise<void> {
@@ -109,6 +113,7 @@ export function enforcePolicies(
       }),
       (found) => {
         copies.policies = [...found.values()];
+        hasPolicies = found.size > 0;
       },
     );
     try {
@@ -173,7 +178,9 @@ export function enforcePolicies(
         const isForbidden = isKind(error, "forbidden");
         if (lasts && error !== told) {
           const where = isForbidden ? "the control planes" : "this node";
-          notices.set(condition, notApplied(errorText(error), `Look at the log of k8sd on ${where}.`));
+          const notice = notApplied(`${errorText(error)}. Look at the log of k8sd on ${where}.`);
+          // A cluster that is upgraded from a release without policies grants the right only after its last node.
+          notices.set(condition, isForbidden && !hasPolicies ? { ...notice, harmless: true } : notice);
         }
         if (isForbidden) return retryMs;
         throw error;
@@ -192,22 +199,15 @@ function noticeOf({ refused, broadcasts }: Unapplied): Notice | undefined {
   if (refused.length > 0) return refusedNotice(refused);
   if (broadcasts === undefined) return undefined;
   const message = `On this node, NetworkPolicies do not apply to the broadcasts that Pods receive: ${broadcasts}`;
-  return { reason: "BroadcastsPass", message, harmless: true };
+  return { reason: "BroadcastsPass", message };
 }
 
-function notApplied(why: string, remedy: string): Notice {
-  const message = `NetworkPolicies are not applied on this node: ${why}. ${remedy}`;
-  return { reason: "NotApplied", message, harmless: true };
+function notApplied(explanation: string): Notice {
+  return { reason: "NotApplied", message: `NetworkPolicies are not applied on this node: ${explanation}` };
 }
 
 function refusedNotice(refused: readonly RefusedPolicy[]): Notice {
   const list = excerpt(refused.map(({ name, reason }) => `${name} (${excerpt(reason, 200)})`).join(", "));
   const message = `On this node, these NetworkPolicies allow nothing, because their rules cannot be applied: ${list}. Change them. All others are in effect.`;
-  return { reason: "PolicyRefused", message, harmless: true };
-}
-
-function remedyOf(error: unknown): string {
-  return isKind(error, "not-found")
-    ? "Install the package nftables."
-    : "The machine's kernel needs nf_tables; 'nft list ruleset' tells whether it works.";
+  return { reason: "PolicyRefused", message };
 }

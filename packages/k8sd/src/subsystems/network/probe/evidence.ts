@@ -4,7 +4,7 @@ import { bridgeName } from "../../../core/components/cni-config.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Notice } from "../../../core/node/notices.ts";
-import { findDroppingChains, findDrops } from "../firewall/firewall-drops.ts";
+import { findDroppingChains, findDrops, firewalldTable } from "../firewall/firewall-drops.ts";
 import { ipvsInterface } from "../firewall/ipvs-services.ts";
 import { readTunnels } from "../routing/tunnels.ts";
 import type { Evidence } from "./explain.ts";
@@ -15,8 +15,7 @@ import type { Target } from "./targets.ts";
 export type SavedRules = Readonly<Record<4 | 6, string>>;
 
 export async function savedRules(host: Pick<Host, "run">, signal: AbortSignal): Promise<SavedRules> {
-  const save = async (program: string): Promise<string> =>
-    (await host.run([program, "--counters"], { signal, okExitCodes: [1, 2, 3] })).stdout;
+  const save = (program: string): Promise<string> => outputOf([program, "--counters"], host, signal);
   const [v4, v6] = await Promise.all([save("iptables-save"), save("ip6tables-save")]);
   return { 4: v4, 6: v6 };
 }
@@ -47,7 +46,11 @@ export async function gatherEvidence(
     drops: { 4: dropsOf(4), 6: dropsOf(6) },
     ufw: /^:ufw-/m.test(rules.after[4]),
     tunnels,
-    chains: { INPUT: findDroppingChains(ruleset, "INPUT"), FORWARD: findDroppingChains(ruleset, "FORWARD") },
+    firewalld: ruleset.includes(`table ${firewalldTable} `),
+    chains: {
+      INPUT: findDroppingChains(ruleset, "INPUT", network.firewall),
+      FORWARD: findDroppingChains(ruleset, "FORWARD", network.firewall),
+    },
   };
 }
 
@@ -75,10 +78,14 @@ async function strayingRoute(
   return undefined;
 }
 
-/** Empty without nftables' own program. */
-async function listRuleset(host: Pick<Host, "run">, signal: AbortSignal): Promise<string> {
+function listRuleset(host: Pick<Host, "run">, signal: AbortSignal): Promise<string> {
+  return outputOf(["nft", "list", "ruleset"], host, signal);
+}
+
+/** Empty when the program is missing or fails: a machine needs only one of iptables and nftables. */
+async function outputOf(argv: readonly string[], host: Pick<Host, "run">, signal: AbortSignal): Promise<string> {
   try {
-    return (await host.run(["nft", "list", "ruleset"], { signal, okExitCodes: [1] })).stdout;
+    return (await host.run(argv, { signal, okExitCodes: [1, 2, 3] })).stdout;
   } catch {
     signal.throwIfAborted();
     return "";

@@ -1,6 +1,6 @@
 import { contains, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
 import type { Notice } from "../../../core/node/notices.ts";
-import type { DroppingChain, DroppingRule, Hook } from "../firewall/firewall-drops.ts";
+import { type DroppingChain, type DroppingRule, firewalldTable, type Hook } from "../firewall/firewall-drops.ts";
 import type { Tunnelled } from "../routing/tunnels.ts";
 
 /** Something that Pods of this node cannot reach. */
@@ -27,6 +27,8 @@ export interface Evidence {
   readonly drops: Readonly<Record<4 | 6, Readonly<Record<Hook, readonly DroppingRule[]>>>>;
   /** True when ufw manages the firewall, which forgets rules that others insert. */
   readonly ufw: boolean;
+  /** True when firewalld runs, which closes the ports of tunnels until somebody opens them. */
+  readonly firewalld?: boolean;
   /** Chains of nftables tables that drop packets. Whether they dropped the lost packets is unknown. */
   readonly chains: Readonly<Record<Hook, readonly DroppingChain[]>>;
   /** Pods of nodes in other networks. */
@@ -78,21 +80,26 @@ function causeOf(target: Unreached, evidence: Evidence): Cause {
   }
   for (const hook of target.hooks) {
     const [chain] = evidence.chains[hook];
-    if (chain !== undefined) return { reason: "FirewallDrops", text: mayBeDroppedBy(chain, range) };
+    if (chain !== undefined) return { reason: "FirewallDrops", text: mayBeDroppedBy(chain, hook, range) };
   }
   if (target.node !== undefined) {
-    const what = tunnelTo(target.address, evidence) ?? `packets from and to ${range}`;
+    const port = tunnelPortTo(target.address, evidence);
+    if (port !== undefined && evidence.firewalld) {
+      const open = `'firewall-cmd --add-port=${port}/udp' and 'firewall-cmd --permanent --add-port=${port}/udp'`;
+      const text = `their tunnel needs UDP port ${port} in both directions. Run ${open} on both nodes, and open the port in the network between them.`;
+      return { reason: "NotForwardedToNode", text };
+    }
+    const what = port === undefined ? `packets from and to ${range}` : `UDP port ${port} in both directions`;
     const text = `nothing on this machine drops the packets. Let the firewall of ${target.node} and the network between the nodes accept ${what}.`;
     return { reason: "NotForwardedToNode", text };
   }
   return { reason: "NoAnswer", text: `the machine itself can. Look for what drops packets from ${range}.` };
 }
 
-function tunnelTo(address: string, { tunnels = [] }: Evidence): string | undefined {
+function tunnelPortTo(address: string, { tunnels = [] }: Evidence): number | undefined {
   const ip = parseIp(address);
   const isInside = ({ podCidr }: Tunnelled): boolean => validCidrs(podCidr).some((cidr) => ip && contains(cidr, ip));
-  const port = tunnels.find(isInside)?.port;
-  return port === undefined ? undefined : `UDP port ${port} in both directions`;
+  return tunnels.find(isInside)?.port;
 }
 
 function droppedBy({ table, text }: DroppingRule, hook: Hook, range: string, ufw: boolean): string {
@@ -111,13 +118,14 @@ function accepting(ufw: boolean, program: string, hook: Hook, range: string): st
   return hook === "INPUT" ? accept("-s") : `${accept("-s")} and ${accept("-d")}`;
 }
 
-function mayBeDroppedBy({ table, chain }: DroppingChain, range: string): string {
+function mayBeDroppedBy({ table, chain }: DroppingChain, hook: Hook, range: string): string {
   const family = range.includes(":") ? "ip6" : "ip";
-  const known = `the nftables table '${table}' drops packets that it does not accept`;
-  if (table.endsWith(" firewalld")) {
-    return `${known}. Run 'firewall-cmd --permanent --zone=trusted --add-source=${range}' and 'firewall-cmd --reload'.`;
+  if (table === firewalldTable) {
+    return "firewalld has not loaded k8sd's policies. Run 'firewall-cmd --reload'; to keep changes that you made without --permanent, run 'firewall-cmd --runtime-to-permanent' first.";
   }
-  return `${known}. Run 'nft insert rule ${table} ${chain} ${family} saddr ${range} accept'.`;
+  const accept = (side: string): string => `'nft insert rule ${table} ${chain} ${family} ${side} ${range} accept'`;
+  const commands = hook === "INPUT" ? accept("saddr") : `${accept("saddr")} and ${accept("daddr")}`;
+  return `the nftables table '${table}' drops packets that it does not accept. Run ${commands}.`;
 }
 
 function listOf(names: readonly string[]): string {

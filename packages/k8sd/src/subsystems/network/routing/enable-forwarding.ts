@@ -6,6 +6,8 @@ import { bridgeName } from "../../../core/components/cni-config.ts";
 import { kernelNeeds } from "../../../core/components/kernel-needs.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { HostLog } from "../../../core/host/log.ts";
+import { hasBridgeFilter } from "../../../core/host/preflight-network.ts";
+import { installKernelModules } from "../../../core/host/remedies.ts";
 import { tuneSystem } from "../../../core/host/sysctl.ts";
 import type { Notice, Notices } from "../../../core/node/notices.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
@@ -67,11 +69,8 @@ export function enableForwarding(node: () => LocalNode, { host, notices, log }: 
     } else if ((await read(link, "bridge", "nf_call_iptables")) !== "1") {
       await host.run(["ip", "link", "set", "dev", bridgeName, "type", "bridge", ...on], { signal });
     }
-    // Older kernels have the settings only outside of containers.
-    const places = [join(procSys, "net/bridge"), join(root, "sys/module/br_netfilter")];
-    if ((await Promise.all(places.map(exists))).includes(true)) return undefined;
-    const message =
-      "Pods get no answer from a Service whose Pod is on this node, because the kernel module br_netfilter is not loaded. Run 'modprobe br_netfilter' on the machine, or on its host if it is a container.";
+    if (await hasBridgeFilter(host)) return undefined;
+    const message = `Services and NetworkPolicies do not work between the Pods of this node, because the kernel module br_netfilter is not loaded. Run 'modprobe br_netfilter' on the machine, or on its host if it is a container. ${installKernelModules}`;
     return { reason: "NoBridgeFilter", message };
   }
 
@@ -100,7 +99,7 @@ export function enableForwarding(node: () => LocalNode, { host, notices, log }: 
       for (const v6 of families) found.unshift(await forward(v6, signal));
       notices.set(
         "PodsForwarded",
-        found.find((notice) => notice !== undefined),
+        found.find((notice) => notice && !notice.harmless) ?? found.find((notice) => notice !== undefined),
       );
       return periodMs;
     },

@@ -1,53 +1,48 @@
 import { join } from "node:path";
-import { isKind } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import type { Host } from "../../../core/host/host.ts";
+import type { Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
-import { hasTable, ownTables, replaceTable } from "../firewall/nft-table.ts";
+import { createOptionalTable, ownTables } from "../firewall/nft-table.ts";
 import { tunnelLinks } from "./tunnels.ts";
 
 /** A node that joins waits this long for its Pods' packets to be accepted. */
 const periodMs = 2_000;
 /** Restarting a firewall removes the rules, so they are checked again. */
 const checkMs = 10_000;
-/** Without nftables, only the firewall of the user protects the port. */
-const impossibleMs = 600_000;
 
 export interface TunnelFirewallDeps {
   readonly host: Pick<Host, "run" | "paths">;
+  readonly notices: Pick<Notices, "set">;
   readonly members: () => readonly Pick<KnownMember, "addresses">[];
   readonly tunnelPort: () => number;
 }
 
 /** Tunnels have no authentication: whoever reaches their port could send packets to all Pods. So only nodes may reach it. */
-export function filterTunnels({ host, members, tunnelPort }: TunnelFirewallDeps): Controller {
-  let written: string | undefined;
-  let checkedAt = Number.NEGATIVE_INFINITY;
+export function filterTunnels({ host, notices, members, tunnelPort }: TunnelFirewallDeps): Controller {
+  const table = createOptionalTable(ownTables.tunnels, host);
+  let checkedAt = performance.now();
 
-  async function protect(signal: AbortSignal): Promise<void> {
-    const chains = renderTunnelRules(members(), tunnelPort());
-    if (chains === written) {
-      if (performance.now() - checkedAt < checkMs) return;
-      checkedAt = performance.now();
-      if (await hasTable(ownTables.tunnels, host, signal)) return;
-    }
-    await replaceTable(ownTables.tunnels, chains, host, signal);
-    written = chains;
+  /** @returns why the port is open, and the remedy */
+  async function protect(signal: AbortSignal): Promise<string | undefined> {
+    const links = Object.values(tunnelLinks).map((name) => exists(join(host.paths.root, "sys/class/net", name)));
+    if (members().length === 0 || !(await Promise.all(links)).includes(true)) return undefined;
+    const verify = performance.now() - checkedAt >= checkMs;
+    if (verify) checkedAt = performance.now();
+    return table.put(renderTunnelRules(members(), tunnelPort()), verify, signal);
   }
 
   return {
     name: "filter-tunnels",
     reconcile: async (signal) => {
-      const links = Object.values(tunnelLinks).map((name) => exists(join(host.paths.root, "sys/class/net", name)));
-      if (members().length === 0 || !(await Promise.all(links)).includes(true)) return periodMs;
-      try {
-        await protect(signal);
-        return periodMs;
-      } catch (error) {
-        if (!isKind(error, "not-found")) throw error;
-        return impossibleMs;
-      }
+      const problem = await protect(signal);
+      const message = `Any machine that reaches UDP port ${tunnelPort()} of this node can send packets to its Pods: ${problem}`;
+      notices.set(
+        "TunnelPortGuarded",
+        problem === undefined ? undefined : { reason: "NotApplied", message, harmless: true },
+      );
+      return problem === undefined ? periodMs : checkMs;
     },
   };
 }

@@ -146,6 +146,7 @@ async function sourcesOf(deps: Deps, options: InspectOptions): Promise<Source[]>
     command("machine/ports.txt", "open ports", "ss", "-plntu"),
     command("machine/firewall.txt", "IPv4 rules of the firewall", "iptables-save"),
     command("machine/firewall-ipv6.txt", "IPv6 rules of the firewall", "ip6tables-save"),
+    command("machine/nftables.txt", "rules of nftables", "nft", "list", "ruleset"),
     ...["etc/os-release", "proc/mounts", "proc/modules", "proc/swaps", "proc/loadavg", "proc/pressure/io"].map(
       (path) => ({
         name: `machine/${path.replaceAll("/", "-")}.txt`,

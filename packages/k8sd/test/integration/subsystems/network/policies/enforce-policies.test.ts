@@ -29,6 +29,8 @@ let listed: string[];
 /** Input of each `nft -f`. */
 let written: string[];
 const notices = createNotices();
+/** Reasons for which the node is not ready. */
+const faults = () => notices.all().flatMap(({ reason, harmless }) => (harmless ? [] : [reason]));
 
 beforeEach(async () => {
   cniState = await mkdtemp(join(tmpdir(), "k8sd-policies-"));
@@ -102,7 +104,8 @@ test("applies the policies in a kernel that cannot filter broadcasts, and says s
     if (typeof input === "string") written.push(input);
     return { exitCode: 0, stdout: "", stderr: "" };
   });
-  await expect.poll(() => notices.all()).toMatchObject([{ reason: "BroadcastsPass", harmless: true }]);
+  await expect.poll(faults).toEqual(["BroadcastsPass"]);
+  expect(notices.all()[0]?.message).toContain("kernel-modules-extra");
   expect(written).toEqual([expect.stringContaining("10.1.0.5 : goto")]);
   notices.clear();
 });
@@ -114,7 +117,7 @@ test("removes old rules and never reads Pods while there is no policy", async ()
   expect(listed).toEqual(["networkpolicies"]);
 });
 
-test("reports that policies have no effect without nftables", async () => {
+test("makes the node unready when it has policies and no nftables", async () => {
   objects = { networkpolicies: [denyAll], pods: [web] };
   start(() => Promise.reject(new AppError("not-found", "cannot run nft: the program is missing")));
   await expect(running).rejects.toThrow("the program is missing");
@@ -124,7 +127,6 @@ test("reports that policies have no effect without nftables", async () => {
       reason: "NotApplied",
       message:
         "NetworkPolicies are not applied on this node: cannot run nft: the program is missing. Install the package nftables.",
-      harmless: true,
     },
   ]);
 });
@@ -148,7 +150,7 @@ test("a policy that is refused allows nothing and does not keep the others from 
   });
   await expect.poll(() => written.at(-1)).toContain("tcp dport 80 accept");
   expect(written.at(-1)).toContain("10.1.0.5 : goto");
-  await expect.poll(() => notices.all()).toMatchObject([{ reason: "PolicyRefused", harmless: true }]);
+  await expect.poll(faults).toEqual(["PolicyRefused"]);
   expect(notices.all()[0]?.message).toContain("default/odd (value out of range)");
   notices.clear();
 });

@@ -58,7 +58,7 @@ describe("why Pods cannot reach something", () => {
       [node],
       { chains: { ...none, INPUT: [{ table: "inet firewalld", chain: "filter_INPUT" }] } },
       "FirewallDrops",
-      "Pods of this node cannot reach this node: the nftables table 'inet firewalld' drops packets that it does not accept. Run 'firewall-cmd --permanent --zone=trusted --add-source=10.1.0.0/16' and 'firewall-cmd --reload'.",
+      "Pods of this node cannot reach this node: firewalld has not loaded k8sd's policies. Run 'firewall-cmd --reload'; to keep changes that you made without --permanent, run 'firewall-cmd --runtime-to-permanent' first.",
     ],
     [
       "a route of somebody else",
