@@ -47,6 +47,11 @@ export const configKeys = {
     type: "string",
     meaning: "`wireguard`: [encrypt](../network.md#encryption) packets between the Pods of different nodes",
   },
+  "network.routing": {
+    type: "string",
+    meaning:
+      "`auto` (also while unset), `direct` or `tunnel`: whether nodes of one network use [tunnels](../network.md#routing)",
+  },
   "network.anti-spoofing": {
     type: "boolean",
     default: false,

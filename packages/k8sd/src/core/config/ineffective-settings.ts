@@ -3,6 +3,7 @@ import { allConfigKeys, type BootstrapConfig, nearest, valueAt } from "@k8sd/api
 import { annotation } from "./annotations.ts";
 import { annotated, argumentsPrefix, clusterArguments, splitArguments } from "./arguments.ts";
 import { applyDefaults } from "./defaults.ts";
+import { isEncrypted } from "./encryption.ts";
 import { type Problem, problem } from "./problems.ts";
 import { type ClusterConfig, type NodeConfig, nodeServices, type ResolvedClusterConfig } from "./types.ts";
 import { toUserFacing } from "./user-facing.ts";
@@ -110,7 +111,13 @@ const dependencies: readonly Dependency[] = [
   },
   disabled("local-storage", ["local-storage."]),
   disabled("metrics-server", [annotation.metricsServerRepository, annotation.metricsServerTag].map(inAnnotations)),
-  disabled("network", [inAnnotations(annotation.tunnelPort)]),
+  disabled("network", ["network.routing", inAnnotations(annotation.tunnelPort)]),
+  {
+    keys: ["network.routing"],
+    condition: "WireGuard carries all packets between nodes",
+    remedy: "Set network.routing to auto, or network.encryption to none.",
+    holds: isEncrypted,
+  },
   {
     keys: [inAnnotations(`${argumentsPrefix}etcd`), "extra-node-etcd-args"],
     condition: "the datastore is not k8sd's own etcd",

@@ -6,6 +6,7 @@ import { argumentProblems } from "./arguments.ts";
 import { bgpPeerProblems } from "./bgp-peers.ts";
 import { datastoreServers } from "./datastore-servers.ts";
 import { encryptionProblems } from "./encryption.ts";
+import { routingProblems } from "./routing.ts";
 import { ingressProblems } from "./ingress.ts";
 import { loadBalancerOverlaps, loadBalancerValues, missingBgpKeys } from "./load-balancer.ts";
 import { oidcProblems } from "./oidc.ts";
@@ -247,6 +248,7 @@ const rules: readonly Rule[] = [
   ingressProblems,
   oidcProblems,
   encryptionProblems,
+  routingProblems,
   securityProfile,
 ];
 

@@ -10,7 +10,9 @@ import { reconnectPods } from "../cni/reconnect-pods.ts";
 import { releaseLostAddresses } from "../cni/reserved-addresses.ts";
 import { askNetwork } from "./ask-network.ts";
 import { gatherEvidence, missingRulesNotice, savedRules } from "./evidence.ts";
-import { explainPodNetwork } from "./explain.ts";
+import { explainPodNetwork, provenCause } from "./explain.ts";
+import type { Probed } from "./offload-trial.ts";
+import type { WaysReview } from "./review-ways.ts";
 import { foreignNetworkNotice } from "./foreign-cni-config.ts";
 import { nameServersNotice, type PodNameServers, readPodNameServers } from "./name-servers.ts";
 import type { OtherPodProbes, OtherProbe } from "./other-nodes.ts";
@@ -22,6 +24,7 @@ export interface PodNetworkCheckDeps {
   readonly isBusy: () => boolean;
   readonly notices: Pick<Notices, "set">;
   readonly others: OtherPodProbes;
+  readonly ways: WaysReview;
   /** Makes the addresses of this node's probe known to the other nodes. */
   readonly publish: (addresses: readonly string[]) => void;
   readonly log: Logger;
@@ -45,11 +48,12 @@ interface Findings {
   readonly network?: Notice | undefined;
   /** Addresses of name servers that do not answer the machine either. */
   readonly nameServers?: readonly string[];
+  readonly others?: Probed;
 }
 
 /** Asks from inside the Pods' network for what Pods need, and tells what is missing, why, and the remedy. */
 export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps): Controller {
-  const { host, isBusy, notices, others, log } = deps;
+  const { host, isBusy, notices, others, ways, log } = deps;
   let probe: PodProbe | undefined;
   /** True from the time when a fault made k8sd connect the Pods again until the fault is gone. */
   let renewed = false;
@@ -110,7 +114,7 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
     // Their probes may have new addresses.
     const elsewhere = await targetsElsewhere(others.again([...nodes], signal), signal);
     // A node whose Pods cannot be reached is no fault of all the others.
-    const reachesOthers = reached.some(({ node }) => node !== undefined);
+    const reachesOthers = reached.some(isElsewhere);
     const targets = [
       ...missing.filter(({ node }) => node === undefined),
       ...elsewhere.map((target): Target => (reachesOthers ? { ...target, optional: true } : target)),
@@ -121,11 +125,17 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
     // What does not answer the machine either is no fault of the Pods' network, and other conditions tell of it.
     const unreached = unanswered.filter((target) => target.isProbe === true || !silentHere.includes(target));
     cutOff = [...new Set(unreached.flatMap(({ node }) => node ?? []))];
-    const network = explainPodNetwork(unreached, await gatherEvidence(spec(), from, { before, after }, host, signal));
+    const evidence = { ...(await gatherEvidence(spec(), from, { before, after }, host, signal)), advice: ways.advice };
+    const network = explainPodNetwork(unreached, evidence);
+    // While Pods of this node do not reach each other, a failure says nothing about the way to other nodes.
+    const worksHere = !unreached.some(({ isProbe, node }) => isProbe && node === undefined);
+    const lost = unreached.filter((target) => worksHere && isElsewhere(target) && !provenCause(target, evidence));
+    const answered = [...reached, ...targets.filter((target) => !unanswered.includes(target))];
     const silentEverywhere = unanswered.filter((target) => !unreached.includes(target));
     return {
       network: network ?? (await missingRulesNotice(silentEverywhere, after, host, signal)),
       nameServers: silentEverywhere.filter(({ protocol }) => protocol === "dns").map(({ address }) => address),
+      others: { reached: answered.filter(isElsewhere), lost },
     };
   }
 
@@ -152,28 +162,29 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
     }
     const targets = [
       ...targetsHere(spec(), probe.peer, servers),
-      ...(await targetsElsewhere(others.next(cutOff, signal), signal)),
+      ...(await targetsElsewhere(others.next(cutOff, signal, ways.takeUrgent()), signal)),
     ];
     const missing = await ask(targets, signal, probe);
     const known = await foreignNetworkNotice(spec());
     if (silent !== undefined && performance.now() - silent.at > silentMs) silent = undefined;
     const given = silent?.addresses ?? [];
+    const reached = targets.filter((target) => !missing.includes(target));
     if (missing.every(({ address }) => given.includes(address))) {
       renewed = false;
       cutOff = [];
-      return { network: known, nameServers: missing.map(({ address }) => address) };
+      const nameServers = missing.map(({ address }) => address);
+      return { network: known, nameServers, others: { reached: reached.filter(isElsewhere), lost: [] } };
     }
     const isLocal = missing.some(({ node, protocol }) => node === undefined && protocol === "tcp");
     if (isLocal && !again && !(renewed && (await isConnected(probe, host, signal)))) {
       await renew(signal);
       return look(servers, signal, true);
     }
-    const reached = targets.filter((target) => !missing.includes(target));
     // Connecting again took this time already.
     if (!again) await sleep(confirmMs, signal);
-    const { network = known, nameServers = [] } = await confirm(missing, reached, probe, signal);
-    silent = { addresses: nameServers, at: performance.now() };
-    return { network, nameServers };
+    const found = await confirm(missing, reached, probe, signal);
+    silent = { addresses: found.nameServers ?? [], at: performance.now() };
+    return { ...found, network: found.network ?? known };
   }
 
   return {
@@ -187,6 +198,7 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
       );
       if (released > 0) log.warn({ released }, "Released addresses of Pods that do not exist any more");
       const servers = await readPodNameServers(spec());
+      const beganAt = performance.now();
       const found = await look(servers, signal);
       if (found === undefined) return impossibleMs;
       if (isBusy()) return busyMs;
@@ -195,10 +207,13 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
       const lasting = silentNow.filter((address) => address !== servers.cluster || silentBefore.includes(address));
       silentBefore = silentNow;
       notices.set("NameServersAnswer", nameServersNotice(servers, lasting));
+      if (found.others !== undefined) await ways.take(found.others, beganAt, (again) => ask(again, signal, probe), signal);
       return periodMs;
     },
   };
 }
+
+const isElsewhere = ({ node }: Target): boolean => node !== undefined;
 
 function noInterface(reason: string): Notice {
   return { reason: "NoInterface", message: `Pods of this node get no network: ${reason}. Look at the log of kubelet.` };

@@ -31,8 +31,10 @@ export interface Evidence {
   readonly firewalld?: boolean;
   /** Chains of nftables tables that drop packets. Whether they dropped the lost packets is unknown. */
   readonly chains: Readonly<Record<Hook, readonly DroppingChain[]>>;
-  /** Pods of nodes in other networks. */
+  /** Pods that this node reaches through tunnels. */
   readonly tunnels?: readonly Tunnelled[];
+  /** What k8sd has tried for the address of another node's Pod, and further remedies. */
+  readonly advice?: (address: string) => readonly string[];
 }
 
 interface Cause {
@@ -59,9 +61,20 @@ export function explainPodNetwork(unreached: readonly Unreached[], evidence: Evi
 }
 
 function causeOf(target: Unreached, evidence: Evidence): Cause {
+  const proven = provenCause(target, evidence);
+  if (proven !== undefined) return proven;
+  const { reason, text } = likelyCause(target, evidence);
+  return { reason, text: [text, ...(evidence.advice?.(target.address) ?? [])].join(" ") };
+}
+
+const rangeOf = ({ address }: Unreached, { podCidrs }: Evidence): string =>
+  podCidrs.find((cidr) => cidr.includes(":") === address.includes(":")) ?? "";
+
+/** Undefined unless this machine itself shows what loses the packets. */
+export function provenCause(target: Unreached, evidence: Evidence): Cause | undefined {
   const { straying } = evidence;
   const family = parseIp(target.address)?.family ?? 4;
-  const range = evidence.podCidrs.find((cidr) => cidr.includes(":") === (family === 6)) ?? "";
+  const range = rangeOf(target, evidence);
   if (straying !== undefined) {
     const remedy = straying.startsWith("default")
       ? `Except the Pods with 'ip -${family} rule add to ${range} lookup main priority 2500', also at each boot`
@@ -78,6 +91,11 @@ function causeOf(target: Unreached, evidence: Evidence): Cause {
     const [rule] = evidence.drops[family][hook];
     if (rule !== undefined) return { reason: "FirewallDrops", text: droppedBy(rule, hook, range, evidence.ufw) };
   }
+  return undefined;
+}
+
+function likelyCause(target: Unreached, evidence: Evidence): Cause {
+  const range = rangeOf(target, evidence);
   for (const hook of target.hooks) {
     const [chain] = evidence.chains[hook];
     if (chain !== undefined) return { reason: "FirewallDrops", text: mayBeDroppedBy(chain, hook, range) };
@@ -89,8 +107,10 @@ function causeOf(target: Unreached, evidence: Evidence): Cause {
       const text = `their tunnel needs UDP port ${port} in both directions. Run ${open} on both nodes, and open the port in the network between them.`;
       return { reason: "NotForwardedToNode", text };
     }
-    const what = port === undefined ? `packets from and to ${range}` : `UDP port ${port} in both directions`;
-    const text = `nothing on this machine drops the packets. Let the firewall of ${target.node} and the network between the nodes accept ${what}.`;
+    const text =
+      port === undefined
+        ? `nothing on this machine drops the packets. Let the firewall of ${target.node} and the network between the nodes accept packets from and to ${range}.`
+        : `the tunnel loses the packets. Let the firewalls of both nodes and the network between them accept UDP port ${port} in both directions.`;
     return { reason: "NotForwardedToNode", text };
   }
   return { reason: "NoAnswer", text: `the machine itself can. Look for what drops packets from ${range}.` };

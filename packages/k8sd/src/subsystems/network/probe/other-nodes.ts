@@ -54,15 +54,19 @@ export function createOtherPodProbes(selfId: string, { members, isAlive, kube }:
   }
 
   return {
-    /** @param first names of nodes that come before the others, because they did not answer */
-    async next(first: readonly string[], signal: AbortSignal): Promise<readonly OtherProbe[]> {
+    /**
+     * @param first names of nodes that come before the others, because they did not answer
+     * @param urgent names of nodes that are included however many they are
+     */
+    async next(first: readonly string[], signal: AbortSignal, urgent: readonly string[] = []): Promise<readonly OtherProbe[]> {
       const names = candidates();
       const rest = names.filter((name) => !first.includes(name));
       const start = rest.length === 0 ? 0 : turn++ % Math.ceil(rest.length / atOnce);
-      const chosen = [
+      const inTurn = [
         ...names.filter((name) => first.includes(name)).slice(0, atOnce),
         ...rest.slice(start * atOnce, (start + 1) * atOnce),
       ];
+      const chosen = [...new Set([...inTurn, ...names.filter((name) => urgent.includes(name))])];
       await read(
         chosen.filter((name) => !known.has(name)),
         signal,

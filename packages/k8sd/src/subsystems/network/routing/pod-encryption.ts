@@ -29,14 +29,11 @@ export interface PodEncryptionDeps {
   readonly notices: Pick<Notices, "set">;
 }
 
-/** "preparing": this node can receive encrypted packets, but others may not be able to yet. */
-export type EncryptionState = "off" | "preparing" | "on";
+/** "preparing": this node can receive encrypted packets, but others may not be able to yet. "failed": it should encrypt, and cannot. */
+export type EncryptionState = "off" | "preparing" | "on" | "failed";
 
 export interface PodEncryption {
-  /**
-   * Prepares the interface for packets to these members, or removes it.
-   * @throws while packets should be encrypted and cannot be
-   */
+  /** Prepares the interface for packets to these members, or removes it. */
   prepare(members: readonly KnownMember[], signal: AbortSignal): Promise<EncryptionState>;
 }
 
@@ -82,7 +79,7 @@ export function createPodEncryption(selfId: string, deps: PodEncryptionDeps): Po
         signal.throwIfAborted();
         const message = `This node cannot encrypt packets to the Pods of other nodes: ${errorText(error)}`;
         notices.set("PodsEncrypted", { reason: "NoWireGuard", message });
-        throw error;
+        return "failed";
       }
       notices.set("PodsEncrypted", undefined);
       return elapsedMs < settleMs ? "preparing" : "on";

@@ -5,9 +5,13 @@ import type { Host } from "../../../core/host/host.ts";
 import { runsPods } from "../../../core/ledger/member-facts.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
-import type { PodEncryption } from "./pod-encryption.ts";
+import type { EncryptionState, PodEncryption } from "./pod-encryption.ts";
 import { routeProtocol } from "./route-protocol.ts";
-import { addTunnelPeer, ensureTunnelLink, type Family, tunnelLinks, wayTo } from "./tunnels.ts";
+import { addTunnelPeer, ensureTunnelLink, type Family, pathTo, removeTunnelLink, type TunnelEnd, tunnelLinks } from "./tunnels.ts";
+import type { RoutingMode } from "../../../core/config/routing.ts";
+import type { Notices } from "../../../core/node/notices.ts";
+import { routingNote } from "./routing-note.ts";
+import type { TunnelChoice } from "./tunnel-choice.ts";
 import { wireguardLink } from "./wireguard.ts";
 
 /** Shorter than the start of a Pod on a new node. */
@@ -15,7 +19,7 @@ const periodMs = 2_000;
 /** Machines rarely move to another network. */
 const tunnelCheckMs = 30_000;
 
-interface Route {
+export interface Route {
   readonly family: Family;
   /** Pod range of a node. */
   readonly to: string;
@@ -44,39 +48,49 @@ export function wantedRoutes(selfId: string, members: readonly KnownMember[]): r
 export interface RoutesDeps {
   readonly run: Host["run"];
   readonly members: () => readonly KnownMember[];
+  readonly mode: () => RoutingMode;
+  readonly choice: Pick<TunnelChoice, "usesTunnel" | "routed" | "refused" | "wayTo">;
   /** UDP port of tunnels. */
   readonly tunnelPort: () => number;
+  readonly hasBrokenOffloads: () => Promise<boolean>;
   /** The kernel's routes in any form. Reading them takes less time than starting `ip`. */
   readonly kernelRoutes: () => Promise<string>;
   readonly encryption: PodEncryption;
+  readonly notices: Pick<Notices, "set">;
 }
 
 /**
- * Connects the Pods of different nodes by routing each node's Pod range to its address. Between nodes in different networks, whose
- * routers do not know the addresses of Pods, the packets go through tunnels (VXLAN). Encrypted packets go through WireGuard to all nodes.
+ * Connects the Pods of different nodes by routing each node's Pod range to its address. Where the network between two nodes does not
+ * carry packets with Pod addresses, they go through tunnels (VXLAN). Encrypted packets go through WireGuard to all nodes.
  */
 export function routePods(selfId: string, deps: RoutesDeps): Controller {
+  const { choice } = deps;
   const ip = (signal: AbortSignal, ...argv: string[]) => deps.run(["ip", ...argv], { signal });
-  /** When the ways to these addresses were last compared with the machine's network. */
+  /** When the paths to these addresses were last compared with the machine's network. */
   const checked = new Map<string, number>();
-  /** Packet sizes on the ways to nodes in other networks. All tunnels of an IP family have one interface, and so one size. */
+  /** Packet sizes on the paths of tunnels. All tunnels of an IP family have one interface, and so one size. */
   const mtus = new Map<string, number>();
-  /** The last state in which nothing was left to do, and no tunnel to check. */
-  let settled: { readonly wanted: readonly Route[]; readonly routes: string; readonly state: string } | undefined;
+  /** The interfaces of tunnels that were in use, and the settings that this run has given them. */
+  const ends = new Map<Family, TunnelEnd | undefined>();
+  /** The inputs of the last run in which nothing was left to do, and when its tunnels need the next check. */
+  let settled: { readonly inputs: unknown; readonly until: number } | undefined;
   const isTunnel = ({ family, dev }: PresentRoute): boolean => dev === tunnelLinks[family];
 
   /** Routes are checked after the start of k8sd, and those through tunnels again and again, because tunnels have a packet size. */
   function isCurrent(route: PresentRoute): boolean {
     const at = checked.get(route.via);
-    return at !== undefined && (!isTunnel(route) || performance.now() - at < tunnelCheckMs);
+    if (at === undefined) return false;
+    if (!isTunnel(route)) return !choice.usesTunnel(route.to, false);
+    const isNeeded = choice.wayTo(route.to) === "remote" || choice.usesTunnel(route.to, true);
+    return isNeeded && performance.now() - at < tunnelCheckMs;
   }
 
   async function present(family: Family, signal: AbortSignal): Promise<readonly PresentRoute[]> {
     const { stdout } = await ip(signal, family, "route", "show", "proto", routeProtocol);
     return stdout.split("\n").flatMap((line): PresentRoute[] => {
-      const [, to, via = "", dev = ""] = /^(\S+)(?: via (\S+))?(?: dev (\S+))?/.exec(line) ?? [];
-      // Routes to Services have no gateway either (service-routes.ts).
-      const isOther = via === "" && dev !== wireguardLink;
+      const [, blocked, to, via = "", dev = ""] = /^(unreachable )?(\S+)(?: via (\S+))?(?: dev (\S+))?/.exec(line) ?? [];
+      // Routes to Services have no gateway either (route-services.ts).
+      const isOther = via === "" && dev !== wireguardLink && blocked === undefined;
       return to === undefined || isOther ? [] : [{ family, to, via, dev }];
     });
   }
@@ -92,19 +106,38 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
     const self = members.find(({ id }) => id === selfId);
     const address = self?.addresses.find(isOfFamily);
     const podCidr = self?.podCidrs.find(isOfFamily);
-    const { link, tunnelMtu } = address === undefined ? {} : await wayTo(via, address, family, deps, signal);
-    if (tunnelMtu === undefined || address === undefined || podCidr === undefined) {
-      const through = link === undefined ? [] : ["dev", link];
-      const isRight = before !== undefined && !isTunnel(before) && (link === undefined || before.dev === link);
+    const path = address === undefined ? undefined : await pathTo(via, address, family, deps, signal);
+    const tunnels = path?.isRemote || choice.usesTunnel(to, before && isTunnel(before));
+    if (!tunnels || path === undefined || address === undefined || podCidr === undefined) {
+      const through = path?.link === undefined ? [] : ["dev", path.link];
+      const isRight = before !== undefined && !isTunnel(before) && (path?.link ?? before.dev) === before.dev;
       if (!isRight) await ip(signal, ...route, ...through, "proto", routeProtocol);
+      mtus.delete(via);
+      choice.routed(to, "direct");
     } else {
-      mtus.set(via, tunnelMtu);
-      const mtu = Math.min(...[...mtus].flatMap(([to, size]) => (isOfFamily(to) ? [size] : [])));
-      await ensureTunnelLink({ family, address, podCidr, port: deps.tunnelPort(), mtu }, deps, signal);
+      mtus.set(via, path.mtu);
+      const mtu = Math.min(...[...mtus].flatMap(([peer, size]) => (isOfFamily(peer) ? [size] : [])));
+      const end = { family, address, podCidr, port: deps.tunnelPort(), mtu, offloads: !(await deps.hasBrokenOffloads()) };
+      if (!isDeepStrictEqual(end, ends.get(family))) {
+        ends.set(family, undefined);
+        await ensureTunnelLink(end, deps, signal);
+        ends.set(family, end);
+      }
       await addTunnelPeer(via, family, deps, signal);
       await ip(signal, ...route, "dev", tunnelLinks[family], "onlink", "proto", routeProtocol);
+      choice.routed(to, path.isRemote ? "remote" : "tunnel");
     }
     checked.set(via, performance.now());
+  }
+
+  /** The command that a route needs while the cluster encrypts packets. */
+  function encrypt({ family, to }: Route, earlier: PresentRoute | undefined, state: EncryptionState): readonly string[] {
+    const replace = (...target: string[]) => [family, "route", "replace", ...target, "proto", routeProtocol];
+    // Without a route, the packets would go to the default gateway in plain text.
+    if (state === "failed") return earlier === undefined ? replace("unreachable", to) : [];
+    // Without an earlier route, encrypted packets that the other node does not accept yet interrupt nothing.
+    const waits = state === "preparing" && earlier !== undefined && earlier.via !== "";
+    return waits || earlier?.dev === wireguardLink ? [] : replace(to, "dev", wireguardLink);
   }
 
   return {
@@ -115,49 +148,58 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
       if (members.length === 0) return periodMs;
       const wanted = wantedRoutes(selfId, members);
       const state = await deps.encryption.prepare(members, signal);
-      const routes = await deps.kernelRoutes();
-      const isSame = settled?.routes === routes && settled.state === state;
-      if (isSame && isDeepStrictEqual(settled?.wanted, wanted)) return periodMs;
+      const choices = wanted.map(({ to }) => choice.usesTunnel(to, choice.wayTo(to) === "tunnel"));
+      const inputs = [wanted, state, choices, deps.mode(), await deps.kernelRoutes()];
+      if (settled !== undefined && performance.now() < settled.until && isDeepStrictEqual(settled.inputs, inputs)) {
+        return periodMs;
+      }
       let isSettled = state !== "preparing";
       const families = new Set(
         members.flatMap(({ podCidrs }) => podCidrs.map((cidr): Family => (cidr.includes(":") ? "-6" : "-4"))),
       );
       const failed: string[] = [];
       // A node that cannot be reached must not keep the routes to the others from being set.
-      const attempt = async (route: string, work: Promise<unknown>): Promise<void> => {
+      const attempt = async ({ to, via }: Route, work: Promise<unknown>): Promise<void> => {
         isSettled = false;
         await work.catch((error: unknown) => {
           signal.throwIfAborted();
-          failed.push(`${route}: ${errorText(error)}`);
+          failed.push(`${to}${via && ` via ${via}`}: ${errorText(error)}`);
+          choice.refused(to, errorText(error));
         });
       };
       for (const family of families) {
         const actual = await present(family, signal);
-        if (actual.some(isTunnel)) isSettled = false;
+        if (actual.some(isTunnel)) ends.set(family, undefined);
+        // One run after its last route, so that the other nodes have stopped sending too.
+        else if (ends.delete(family)) await removeTunnelLink(family, deps, signal);
         const mine = wanted.filter((route) => route.family === family);
         for (const route of mine) {
+          const earlier = actual.find(({ to }) => sameRange(to, route.to));
           if (state !== "off") {
-            const earlier = actual.find(({ to }) => sameRange(to, route.to));
-            // Without an earlier route, encrypted packets that the other node does not accept yet interrupt nothing.
-            if (earlier !== undefined && (earlier.dev === wireguardLink || state === "preparing")) continue;
-            const argv = [family, "route", "replace", route.to, "dev", wireguardLink, "proto", routeProtocol];
-            await attempt(`${route.to} via ${route.via}`, ip(signal, ...argv));
+            choice.routed(route.to, "encrypted");
+            checked.delete(route.via);
+            const argv = encrypt(route, earlier, state);
+            if (argv.length > 0) await attempt(route, ip(signal, ...argv));
             continue;
           }
-          const found = actual.find(({ to, via }) => sameRange(to, route.to) && via === route.via);
-          if (found !== undefined && isCurrent(found)) continue;
-          await attempt(`${route.to} via ${route.via}`, connect(route, found, members, signal));
+          const found = earlier?.via === route.via ? earlier : undefined;
+          if (found === undefined || !isCurrent(found)) await attempt(route, connect(route, found, members, signal));
         }
-        for (const { to } of actual.filter((route) => !mine.some((other) => sameRange(other.to, route.to)))) {
-          await attempt(to, ip(signal, family, "route", "del", to, "proto", routeProtocol));
+        for (const route of actual.filter(({ to }) => !mine.some((other) => sameRange(to, other.to)))) {
+          await attempt(route, ip(signal, family, "route", "del", route.to, "proto", routeProtocol));
         }
       }
+      const ways = members.flatMap(({ name, podCidrs }) =>
+        wanted.flatMap(({ to }) => (podCidrs.includes(to) ? [{ node: name, way: choice.wayTo(to) }] : [])),
+      );
+      deps.notices.set("PodRouting", routingNote(deps.mode(), ways));
       if (failed.length > 0) {
         throw new AppError("unavailable", `cannot route to the Pods of other nodes: ${failed.join("; ")}`, {
           remedy: "Give this machine a route to the addresses of the nodes above.",
         });
       }
-      if (isSettled) settled = { wanted, routes, state };
+      const until = ends.size === 0 ? Number.POSITIVE_INFINITY : performance.now() + tunnelCheckMs / 3;
+      settled = isSettled ? { inputs, until } : undefined;
       return periodMs;
     },
   };

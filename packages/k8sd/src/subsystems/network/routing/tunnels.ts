@@ -1,54 +1,59 @@
 import { createHash } from "node:crypto";
 import { contains, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import type { Host } from "../../../core/host/host.ts";
+import { setOffloads } from "./offloads.ts";
 import { routeProtocol } from "./route-protocol.ts";
 import { wireguardLink, wireguardPort } from "./wireguard.ts";
 
 export type Family = "-4" | "-6";
 
-/** The interface through which Pods reach nodes in other networks, one for each IP family. */
+/** The interface of all tunnels, one for each IP family. */
 export const tunnelLinks = { "-4": "k8sd-vxlan4", "-6": "k8sd-vxlan6" } as const;
 
 /** Separates these tunnels from those of other programs on the same port. */
 const networkId = "107";
 /** Headers of VXLAN and of the packet around it. */
 const overhead = { "-4": 50, "-6": 70 } as const;
+const defaultMtu = 1500;
 
 /** How packets of Pods get to another node. */
-export interface Way {
+export interface Path {
   /** The interface to send them through, when the machine's own choice would lose them. */
   readonly link?: string;
-  /** Packet size of the interface that leads to another network, which needs a tunnel. */
-  readonly tunnelMtu?: number;
+  /** Packet size of the interface that would carry a tunnel. */
+  readonly mtu: number;
+  /** True for a node in another network, which needs a tunnel. */
+  readonly isRemote: boolean;
 }
 
 /** A VPN such as WireGuard delivers only packets with the addresses of its members. */
 const isVpn = (link: string): boolean => /[<,]NOARP[,>]/.test(link);
 
 /** Finds out whether another node is on a link of this machine, which then delivers packets of Pods too, or needs a tunnel. */
-export async function wayTo(
+export async function pathTo(
   address: string,
   own: string,
   family: Family,
   host: Pick<Host, "run">,
   signal: AbortSignal,
-): Promise<Way> {
+): Promise<Path> {
   const noRoute = 2;
   const ip = async (...argv: string[]): Promise<string> =>
     (await host.run(["ip", ...argv], { signal, okExitCodes: [noRoute] })).stdout;
   const way = await ip(family, "route", "get", address);
   const name = /\bdev (\S+)/.exec(way)?.[1];
-  if (name === undefined) return {};
+  if (name === undefined) return { mtu: defaultMtu, isRemote: false };
   const link = await ip("-oneline", "link", "show", "dev", name);
-  if (!/ via /.test(way) && !isVpn(link)) return {};
+  const mtu = Number(/ mtu (\d+)/.exec(link)?.[1] ?? defaultMtu);
+  if (!/ via /.test(way) && !isVpn(link)) return { mtu, isRemote: false };
   // A VPN may also have a route to the nodes' own network. Both nodes must choose the same way, or answers are lost.
   const [, near, range = ""] =
     /^\d+: (\S+) +inet6? (\S+)/.exec(await ip(family, "-oneline", "address", "show", "to", own)) ?? [];
   const [cidr, target] = [parseCidr(range), parseIp(address)];
   if (near !== undefined && near !== name && cidr && target && contains(cidr, target)) {
-    if (!isVpn(await ip("-oneline", "link", "show", "dev", near))) return { link: near };
+    if (!isVpn(await ip("-oneline", "link", "show", "dev", near))) return { link: near, mtu, isRemote: false };
   }
-  return { tunnelMtu: Number(/ mtu (\d+)/.exec(link)?.[1] ?? 1500) };
+  return { mtu, isRemote: true };
 }
 
 /** Derived from the node's address, so that the nodes need not tell each other. The second digit marks a local address. */
@@ -65,6 +70,8 @@ export interface TunnelEnd {
   readonly podCidr: string;
   readonly port: number;
   readonly mtu: number;
+  /** Of a new interface. One that exists keeps what the probe or an administrator chose. */
+  readonly offloads: boolean;
 }
 
 /** Creates the interface, or corrects the one that exists. */
@@ -84,9 +91,8 @@ export async function ensureTunnelLink(end: TunnelEnd, host: Pick<Host, "run">, 
       ...["link", "add", name, "address", hardwareAddress(address), "mtu", mtu],
       ...["type", "vxlan", "id", networkId, "local", address, "dstport", String(port), "nolearning"],
     );
-    // Some network cards damage the checksums of packets in tunnels. Without the program, most machines work too.
-    const fix = ["ethtool", "-K", name, "tx-checksum-ip-generic", "off"];
-    await host.run(fix, { signal }).catch(() => signal.throwIfAborted());
+    // Without ethtool the tunnel may still work, and the probe asks for the program if it does not.
+    if (!end.offloads) await setOffloads(name, "off", host, signal).catch(() => signal.throwIfAborted());
   } else if (!link.includes(` mtu ${mtu} `)) {
     await ip("link", "set", "dev", name, "mtu", mtu);
   }
@@ -95,6 +101,10 @@ export async function ensureTunnelLink(end: TunnelEnd, host: Pick<Host, "run">, 
   const own = family === "-4" ? [`${first}/32`] : [`${first}/128`, "nodad"];
   await ip(family, "address", "replace", ...own, "dev", name);
   await ip("link", "set", "dev", name, "up");
+}
+
+export async function removeTunnelLink(family: Family, host: Pick<Host, "run">, signal: AbortSignal): Promise<void> {
+  await host.run(["ip", "link", "delete", tunnelLinks[family]], { signal, okExitCodes: [1] });
 }
 
 /** Tells the kernel where the other end of a tunnel is. */

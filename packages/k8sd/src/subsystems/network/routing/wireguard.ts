@@ -1,6 +1,8 @@
-import { join } from "node:path";
+import { rmdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { tryInEmptyNamespace } from "../../../core/host/empty-namespace.ts";
 import { hostPort } from "@k8sd/lib/address.ts";
-import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { errorText } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { Host } from "../../../core/host/host.ts";
@@ -43,6 +45,22 @@ type Machine = Pick<Host, "run" | "paths">;
 export const hasWireguardLink = ({ paths }: Pick<Host, "paths">): Promise<boolean> =>
   exists(join(paths.root, "sys/class/net", wireguardLink));
 
+/** Provides a file while `wg` reads it. Removes its directory too, unless that was there before. */
+async function withConfig<T>(path: string, content: string, read: () => Promise<T>): Promise<T> {
+  const hadDirectory = await exists(dirname(path));
+  try {
+    await writeFileAtomic({ path, content, mode: 0o600 });
+    return await read();
+  } finally {
+    await removeFile(path);
+    if (!hadDirectory) {
+      await rmdir(dirname(path)).catch(() => {
+        // Somebody else has put a file there meanwhile.
+      });
+    }
+  }
+}
+
 /**
  * Creates the interface, or corrects the one that exists. Keeps the sessions with other nodes.
  * @param end.mtu packet size of the nodes' network
@@ -55,13 +73,8 @@ export async function ensureWireguardLink(
   const ip = (...argv: string[]) => host.run(["ip", ...argv], { signal });
   const mtu = String(Math.max(end.mtu - overhead, smallestMtu));
   if (!(await hasWireguardLink(host))) await ip("link", "add", wireguardLink, "type", "wireguard");
-  const { wireguardConfig } = host.paths;
-  try {
-    await writeFileAtomic({ path: wireguardConfig, content: end.config, mode: 0o600 });
-    await host.run(["wg", "syncconf", wireguardLink, wireguardConfig], { signal });
-  } finally {
-    await removeFile(wireguardConfig);
-  }
+  const { wireguardConfig: path } = host.paths;
+  await withConfig(path, end.config, () => host.run(["wg", "syncconf", wireguardLink, path], { signal }));
   // Packets of the node itself need an address that other nodes accept from it. No Pod has the first one.
   for (const podCidr of end.podCidrs) {
     const [first = ""] = podCidr.split("/");
@@ -78,20 +91,23 @@ export async function removeWireguardLink(host: Pick<Host, "run">, signal: Abort
 
 /** Why this machine cannot encrypt packets; undefined if it can. Changes nothing. */
 export async function findWireguardObstacle(host: Machine, signal: AbortSignal): Promise<string | undefined> {
-  const attempt = async (...argv: string[]): Promise<string | undefined> => {
-    try {
-      await host.run(argv, { signal });
+  // A program in user space can provide the interface too. An empty configuration adds nothing to it.
+  const hasLink = await hasWireguardLink(host);
+  const path = `${host.paths.wireguardConfig}.trial`;
+  const configure = ["wg", "addconf", wireguardLink, path];
+  const script = `command -v wg >/dev/null || exit 127; ip link add ${wireguardLink} type wireguard; exec "$@"`;
+  try {
+    const failure = await withConfig(path, "[Interface]\n", async () => {
+      if (!hasLink) return tryInEmptyNamespace(["sh", "-ec", script, "trial", ...configure], host, { signal });
+      await host.run(configure, { signal });
       return undefined;
-    } catch (error) {
-      signal.throwIfAborted();
-      return isKind(error, "not-found") ? `the program ${argv[0]} is missing` : errorText(error);
-    }
-  };
-  if ((await attempt("wg", "--version")) !== undefined) {
-    return "the program wg is missing, which is in the package wireguard-tools";
+    });
+    if (failure === undefined) return undefined;
+    if (failure.kind === "missing") return "the program wg is missing, which is in the package wireguard-tools";
+    if (/unknown device type|not supported/i.test(failure.reason)) return "its kernel has no WireGuard";
+    return `a trial of WireGuard failed: ${failure.reason}`;
+  } catch (error) {
+    signal.throwIfAborted();
+    return `a trial of WireGuard failed: ${errorText(error)}`;
   }
-  // A program in user space can provide the interface too.
-  if ((await exists(join(host.paths.root, "sys/module/wireguard"))) || (await hasWireguardLink(host))) return undefined;
-  if ((await attempt("modprobe", "--dry-run", "wireguard")) === undefined) return undefined;
-  return "its kernel has no WireGuard";
 }
