@@ -4,6 +4,7 @@ import { annotation } from "./annotations.ts";
 import { annotated, argumentsPrefix, clusterArguments, splitArguments } from "./arguments.ts";
 import { applyDefaults } from "./defaults.ts";
 import { isEncrypted } from "./encryption.ts";
+import { routingMode } from "./routing.ts";
 import { type Problem, problem } from "./problems.ts";
 import { type ClusterConfig, type NodeConfig, nodeServices, type ResolvedClusterConfig } from "./types.ts";
 import { toUserFacing } from "./user-facing.ts";
@@ -111,12 +112,16 @@ const dependencies: readonly Dependency[] = [
   },
   disabled("local-storage", ["local-storage."]),
   disabled("metrics-server", [annotation.metricsServerRepository, annotation.metricsServerTag].map(inAnnotations)),
-  disabled("network", ["network.routing", inAnnotations(annotation.tunnelPort)]),
+  disabled("network", [inAnnotations(annotation.tunnelPort)]),
+  {
+    ...disabled("network", ["network.routing"]),
+    holds: (config) => routingMode(config) !== "auto" && !config.network.enabled,
+  },
   {
     keys: ["network.routing"],
     condition: "WireGuard carries all packets between nodes",
     remedy: "Set network.routing to auto, or network.encryption to none.",
-    holds: isEncrypted,
+    holds: (config) => routingMode(config) !== "auto" && isEncrypted(config),
   },
   {
     keys: [inAnnotations(`${argumentsPrefix}etcd`), "extra-node-etcd-args"],

@@ -20,6 +20,8 @@ const settleMs = 6_000;
 const lingerMs = 15_000;
 /** The interface is corrected after this time if something else changed it. */
 const checkMs = 30_000;
+/** After a failure, unless the members change. */
+const retryMs = 10_000;
 
 export interface PodEncryptionDeps {
   readonly host: Pick<Host, "run" | "paths">;
@@ -43,6 +45,7 @@ export function createPodEncryption(selfId: string, deps: PodEncryptionDeps): Po
   let state: { readonly wanted: boolean; readonly since: number } | undefined;
   let removed = false;
   let checkedAt = Number.NEGATIVE_INFINITY;
+  let failedAt = Number.NEGATIVE_INFINITY;
   let latest: { readonly members: readonly KnownMember[]; readonly config: string } | undefined;
 
   async function connect(members: readonly KnownMember[], signal: AbortSignal): Promise<void> {
@@ -73,14 +76,17 @@ export function createPodEncryption(selfId: string, deps: PodEncryptionDeps): Po
         return "off";
       }
       removed = false;
+      if (latest?.members === members && performance.now() - failedAt < retryMs) return "failed";
       try {
         await connect(members, signal);
       } catch (error) {
         signal.throwIfAborted();
         const message = `This node cannot encrypt packets to the Pods of other nodes: ${errorText(error)}`;
         notices.set("PodsEncrypted", { reason: "NoWireGuard", message });
+        failedAt = performance.now();
         return "failed";
       }
+      failedAt = Number.NEGATIVE_INFINITY;
       notices.set("PodsEncrypted", undefined);
       return elapsedMs < settleMs ? "preparing" : "on";
     },

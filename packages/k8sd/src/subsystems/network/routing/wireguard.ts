@@ -2,7 +2,7 @@ import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { tryInEmptyNamespace } from "../../../core/host/empty-namespace.ts";
 import { hostPort } from "@k8sd/lib/address.ts";
-import { errorText } from "@k8sd/lib/app-error.ts";
+import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { Host } from "../../../core/host/host.ts";
@@ -91,23 +91,29 @@ export async function removeWireguardLink(host: Pick<Host, "run">, signal: Abort
 
 /** Why this machine cannot encrypt packets; undefined if it can. Changes nothing. */
 export async function findWireguardObstacle(host: Machine, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    // Most machines lack the program, and need no trial.
+    await host.run(["wg", "--version"], { signal });
+    return await tryWireguard(host, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isKind(error, "not-found")) return "the program wg is missing, which is in the package wireguard-tools";
+    return `a trial of WireGuard failed: ${errorText(error)}`;
+  }
+}
+
+async function tryWireguard(host: Machine, signal: AbortSignal): Promise<string | undefined> {
   // A program in user space can provide the interface too. An empty configuration adds nothing to it.
   const hasLink = await hasWireguardLink(host);
   const path = `${host.paths.wireguardConfig}.trial`;
   const configure = ["wg", "addconf", wireguardLink, path];
-  const script = `command -v wg >/dev/null || exit 127; ip link add ${wireguardLink} type wireguard; exec "$@"`;
-  try {
-    const failure = await withConfig(path, "[Interface]\n", async () => {
-      if (!hasLink) return tryInEmptyNamespace(["sh", "-ec", script, "trial", ...configure], host, { signal });
-      await host.run(configure, { signal });
-      return undefined;
-    });
-    if (failure === undefined) return undefined;
-    if (failure.kind === "missing") return "the program wg is missing, which is in the package wireguard-tools";
-    if (/unknown device type|not supported/i.test(failure.reason)) return "its kernel has no WireGuard";
-    return `a trial of WireGuard failed: ${failure.reason}`;
-  } catch (error) {
-    signal.throwIfAborted();
-    return `a trial of WireGuard failed: ${errorText(error)}`;
-  }
+  const script = `ip link add ${wireguardLink} type wireguard; exec "$@"`;
+  const failure = await withConfig(path, "[Interface]\n", async () => {
+    if (!hasLink) return tryInEmptyNamespace(["sh", "-ec", script, "trial", ...configure], host, { signal });
+    await host.run(configure, { signal });
+    return undefined;
+  });
+  if (failure === undefined) return undefined;
+  if (/unknown device type|not supported/i.test(failure.reason)) return "its kernel has no WireGuard";
+  return `a trial of WireGuard failed: ${failure.reason}`;
 }

@@ -16,6 +16,8 @@ test.each([
   [annotated("k8sd/v1alpha/args/kubelet", "--v=1 --v=2 --v=3"), "repeats --v, and only the last value"],
   [annotated("k8sd/v1alpha/args/etcd", "--quota-backend-bytes=1"), "while the datastore is not k8sd's own etcd"],
   [annotated("k8sd/v1alpha1/cilium/tunnel-port", "8473"), "while network is disabled"],
+  [cluster("network: { routing: tunnel }"), "network.routing has no effect while network is disabled"],
+  [cluster("network: { enabled: true, encryption: wireguard, routing: direct }"), "while WireGuard carries"],
   [annotated("k8sd/v1alpha1/metrics-server/image-tag", "1", "metrics-server: { enabled: false }"), "metrics-server is"],
   [cluster("load-balancer: { cidrs: [10.0.0.1-10.0.0.9] }"), "cidrs has no effect while load-balancer is disabled"],
   [cluster("load-balancer: { enabled: true, bgp-peer-asn: 1 }"), "while load-balancer.bgp-mode is false"],
@@ -38,6 +40,8 @@ test.each([
 
 test.each([
   "{}",
+  cluster("network: { enabled: true, routing: tunnel }"),
+  cluster("network: { enabled: true, encryption: wireguard, routing: auto }"),
   annotated("example.com/team"),
   cluster(
     "load-balancer: { enabled: false, cidrs: [], l2-mode: true, bgp-peer-port: 0 }, ingress: { default-tls-secret: '' }",

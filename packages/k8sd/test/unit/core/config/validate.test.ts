@@ -123,6 +123,11 @@ describe("features", () => {
       "network.encryption: network.encryption must be one of: none, wireguard",
     ],
     [
+      "an unknown routing",
+      { network: { enabled: true, routing: "bgp" } },
+      "network.routing: network.routing must be one of: auto, direct, tunnel",
+    ],
+    [
       "encryption without the network",
       { network: { enabled: false, encryption: "wireguard" } },
       "network.encryption: network.encryption requires network to be enabled",

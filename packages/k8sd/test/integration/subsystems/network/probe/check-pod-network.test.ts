@@ -7,6 +7,7 @@ import { checkPodNetwork } from "../../../../../src/subsystems/network/probe/che
 import { temporaryNode } from "../../../core/components/support.ts";
 
 const signal = AbortSignal.timeout(60_000);
+const ways = { takeUrgent: () => [], take: async () => {}, advice: () => [] };
 
 test("the check of the Pod network continues after its namespace was deleted", async () => {
   await using node = await temporaryNode();
@@ -30,6 +31,7 @@ test("the check of the Pod network continues after its namespace was deleted", a
     isBusy: () => false,
     notices: createNotices(),
     others: { next: async () => [], again: async () => [] },
+    ways,
     publish: () => {},
     log: pino({ level: "silent" }),
     now: Date.now,
@@ -67,6 +69,7 @@ test("the cluster's DNS has the time of one run to start before a note says that
     isBusy: () => false,
     notices,
     others: { next: async () => [], again: async () => [] },
+    ways,
     publish: () => {},
     log: pino({ level: "silent" }),
     now: Date.now,

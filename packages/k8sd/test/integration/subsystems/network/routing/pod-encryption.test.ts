@@ -1,9 +1,10 @@
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Host } from "../../../../../src/core/host/host.ts";
+import { createRun } from "../../../../../src/core/host/run.ts";
 import { createPaths } from "../../../../../src/core/host/paths.ts";
 import { meshKey } from "../../../../../src/core/mesh/peer-id.ts";
 import { wireguardPublicKey } from "../../../../../src/core/mesh/wireguard-key.ts";
@@ -11,7 +12,7 @@ import { createNotices } from "../../../../../src/core/node/notices.ts";
 import type { KnownMember } from "../../../../../src/core/peers/roster.ts";
 import { generateKey } from "../../../../../src/core/pki/keys.ts";
 import { createPodEncryption, wireguardPeers } from "../../../../../src/subsystems/network/routing/pod-encryption.ts";
-import { findWireguardObstacle } from "../../../../../src/subsystems/network/routing/wireguard.ts";
+import { ensureWireguardLink, findWireguardObstacle } from "../../../../../src/subsystems/network/routing/wireguard.ts";
 
 let directory: string;
 beforeEach(async () => {
@@ -108,28 +109,49 @@ test("WireGuard gets the other nodes, the packet size and an address, and no key
   expect(done.splice(0)).toContain("ip link add k8sd-wireguard type wireguard");
 
   fails = true;
-  await expect(encryption.prepare([...members, aMember("n3")], signal)).rejects.toThrow("the kernel said no");
-  expect(notices.all()).toMatchObject([{ name: "PodsEncrypted", reason: "NoWireGuard" }]);
+  expect(await encryption.prepare([...members, aMember("n3")], signal)).toBe("failed");
+  const message = expect.stringContaining("the kernel said no");
+  expect(notices.all()).toMatchObject([{ name: "PodsEncrypted", reason: "NoWireGuard", message }]);
   fails = false;
   await encryption.prepare([...members, aMember("n3")], signal);
   expect(notices.all()).toEqual([]);
   expect(config).toContain("Endpoint = 10.0.0.3:51871");
 });
 
-test("a machine says what it lacks for WireGuard", async () => {
+/** A machine whose only programs are stand-ins, because few test machines have WireGuard, and none may load AppArmor profiles. */
+async function machineWith(scripts: Readonly<Record<string, string>>) {
+  const bin = await mkdtemp(join(directory, "bin-"));
+  await symlink("/bin/sh", join(bin, "sh"));
+  for (const [name, script] of Object.entries({ unshare: 'shift 2; exec "$@"', ip: "", ...scripts })) {
+    await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
   const paths = createPaths({ root: directory, snap: join(directory, "snap"), snapCommon: directory });
-  const lacking = (...programs: string[]): Host["run"] => {
-    return async ([program = ""]) => {
-      if (programs.includes(program)) throw new AppError("not-found", `cannot run ${program}`);
-      return { exitCode: 0, stdout: "", stderr: "" };
-    };
-  };
-  const obstacle = (run: Host["run"]) => findWireguardObstacle({ run, paths }, signal);
-  expect(await obstacle(lacking("wg"))).toContain("wireguard-tools");
-  expect(await obstacle(lacking("modprobe"))).toBe("its kernel has no WireGuard");
-  expect(await obstacle(lacking())).toBeUndefined();
-  // The module is loaded, and a container has no modprobe.
-  await mkdir(join(directory, "sys/module/wireguard"), { recursive: true });
-  await writeFile(join(directory, "sys/module/wireguard/version"), "1.0.0\n");
-  expect(await obstacle(lacking("modprobe"))).toBeUndefined();
+  return { paths, run: createRun({ PATH: bin }) };
+}
+
+/** Stands in for `wg` under the AppArmor profile of Ubuntu 25.04 and later, which lets it open files in one directory. */
+const confinedWg = (allowed: string): string => `[ "$1" = --version ] && exit
+case $3 in ${join(directory, allowed)}/*) read -r line <"$3" ;; *) echo "fopen: Permission denied" >&2; exit 1 ;; esac`;
+
+test("wg gets its configuration where AppArmor lets it read, and nothing stays there", async () => {
+  const host = await machineWith({ wg: confinedWg("etc/wireguard") });
+  const end = { podCidrs: ["10.1.1.0/24"], mtu: 1500, config: "[Interface]\n" };
+  expect(await findWireguardObstacle(host, signal)).toBeUndefined();
+  await ensureWireguardLink(end, host, signal);
+  expect(await readdir(join(directory, "etc"))).toEqual([]);
+  await mkdir(join(directory, "etc/wireguard"));
+  await ensureWireguardLink(end, host, signal);
+  expect(await readdir(join(directory, "etc/wireguard"))).toEqual([]);
+});
+
+test("a trial finds what a machine lacks for WireGuard", async () => {
+  const obstacle = async (scripts: Record<string, string>) => findWireguardObstacle(await machineWith(scripts), signal);
+  const noKernel = { wg: "", ip: 'echo "Error: Unknown device type." >&2; exit 2' };
+  expect(await obstacle({})).toContain("wireguard-tools");
+  expect(await obstacle(noKernel)).toBe("its kernel has no WireGuard");
+  expect(await obstacle({ wg: confinedWg("elsewhere") })).toBe("a trial of WireGuard failed: fopen: Permission denied");
+  // A program in user space provides the interface.
+  await mkdir(join(directory, "sys/class/net/k8sd-wireguard"), { recursive: true });
+  expect(await obstacle(noKernel)).toBeUndefined();
+  expect(await obstacle({ wg: confinedWg("elsewhere") })).toContain("Permission denied");
 });

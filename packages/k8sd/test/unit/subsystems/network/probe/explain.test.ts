@@ -79,7 +79,7 @@ describe("why Pods cannot reach something", () => {
       [other],
       { tunnels: [{ podCidr: "10.1.1.0/24", port: 8472 }] },
       "NotForwardedToNode",
-      "Pods of this node cannot reach Pods of n2: nothing on this machine drops the packets. Let the firewall of n2 and the network between the nodes accept UDP port 8472 in both directions.",
+      "Pods of this node cannot reach Pods of n2: the tunnel loses the packets. Let the firewalls of both nodes and the network between them accept UDP port 8472 in both directions.",
     ],
     [
       "forwarding that is off, only for what is forwarded",

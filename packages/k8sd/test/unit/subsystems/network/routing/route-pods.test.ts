@@ -1,8 +1,11 @@
 import { describe, expect, test } from "vitest";
 import type { Host } from "../../../../../src/core/host/host.ts";
 import type { KnownMember } from "../../../../../src/core/peers/roster.ts";
-import type { EncryptionState, PodEncryption } from "../../../../../src/subsystems/network/routing/pod-encryption.ts";
-import { routePods, wantedRoutes } from "../../../../../src/subsystems/network/routing/route-pods.ts";
+import type { EncryptionState } from "../../../../../src/subsystems/network/routing/pod-encryption.ts";
+import type { RoutingMode } from "../../../../../src/core/config/routing.ts";
+import { createNotices } from "../../../../../src/core/node/notices.ts";
+import { createTunnelChoice } from "../../../../../src/subsystems/network/routing/tunnel-choice.ts";
+import { type RoutesDeps, routePods, wantedRoutes } from "../../../../../src/subsystems/network/routing/route-pods.ts";
 
 function aMember(id: string, change: Partial<KnownMember> = {}): KnownMember {
   const number = id.slice(1);
@@ -20,8 +23,21 @@ function aMember(id: string, change: Partial<KnownMember> = {}): KnownMember {
   };
 }
 
-const tunnelPort = () => 8472;
-const encryption: PodEncryption = { prepare: async () => "off" };
+/** The controller of n1, in a cluster whose nodes have all published that they want no tunnel. */
+function routesOfN1(given: Pick<RoutesDeps, "run" | "members"> & Partial<RoutesDeps>, isKnown = true) {
+  const deps = {
+    mode: () => "auto" as const,
+    tunnelPort: () => 8472,
+    hasBrokenOffloads: async () => false,
+    kernelRoutes: async () => "",
+    encryption: { prepare: async () => "off" as const },
+    notices: createNotices(),
+    ...given,
+  };
+  const choice = createTunnelChoice("n1", { ...deps, changed: () => {}, now: () => 0 });
+  if (isKnown) choice.see(new Map(deps.members().map(({ name }) => [name, {}])));
+  return routePods("n1", { ...deps, choice });
+}
 
 /** A machine with the routes and interfaces that `ip` prints, which records the other commands. */
 function machine(answers: Readonly<Record<string, string>>, done: string[]): Host["run"] {
@@ -67,12 +83,9 @@ describe("routes to the Pods of other nodes", () => {
       aMember("n1", only4),
       ...["n2", "n3", "n4"].map((id) => aMember(id, { podCidrs: [`10.1.${id.slice(1)}.0/24`] })),
     ];
-    await routePods("n1", {
+    await routesOfN1({
       run,
-      kernelRoutes: async () => "",
       members: () => members,
-      tunnelPort,
-      encryption,
     }).reconcile(AbortSignal.timeout(1_000));
     expect(done).toEqual([
       "-4 route replace 10.1.3.0/24 via 10.0.0.3 proto 107",
@@ -91,12 +104,9 @@ describe("routes to the Pods of other nodes", () => {
       return { exitCode: 0, stdout: "", stderr: "" };
     };
     const members = ["n1", "n2", "n3"].map((id) => aMember(id));
-    const routes = routePods("n1", {
+    const routes = routesOfN1({
       run,
-      kernelRoutes: async () => "",
       members: () => members,
-      tunnelPort,
-      encryption,
     });
     await expect(routes.reconcile(AbortSignal.timeout(1_000))).rejects.toThrow(
       "cannot route to the Pods of other nodes: 10.1.2.0/24 via 10.0.0.2: Nexthop has invalid gateway.",
@@ -119,11 +129,9 @@ describe("routes to the Pods of other nodes", () => {
     const only4 = (id: string) => aMember(id, { podCidrs: [`10.1.${id.slice(1)}.0/24`] });
     let kernel = "a";
     let members = [only4("n1"), only4("n2")];
-    const routes = routePods("n1", {
+    const routes = routesOfN1({
       run,
       members: () => members,
-      tunnelPort,
-      encryption,
       kernelRoutes: async () => kernel,
     });
     const looksIn = async (): Promise<number> => {
@@ -143,12 +151,9 @@ describe("routes to the Pods of other nodes", () => {
 
   test("stay as they are while the members are unknown", async () => {
     const run: Host["run"] = () => Promise.reject(new Error("touched"));
-    await routePods("n1", {
+    await routesOfN1({
       run,
-      kernelRoutes: async () => "",
       members: () => [],
-      tunnelPort,
-      encryption,
     }).reconcile(AbortSignal.timeout(1_000));
   });
 
@@ -163,12 +168,9 @@ describe("routes to the Pods of other nodes", () => {
       aMember("n1", { addresses: ["10.9.0.1"], podCidrs: ["10.1.1.0/24"] }),
       aMember("n2", { podCidrs: ["10.1.2.0/24"] }),
     ];
-    const routes = routePods("n1", {
+    const routes = routesOfN1({
       run,
-      kernelRoutes: async () => "",
       members: () => members,
-      tunnelPort,
-      encryption,
     });
     await routes.reconcile(AbortSignal.timeout(1_000));
     const hardware = /lladdr (\S+)/.exec(done.join(" "))?.[1];
@@ -177,7 +179,6 @@ describe("routes to the Pods of other nodes", () => {
       expect.stringMatching(
         /^ip link add k8sd-vxlan4 address 02:\S+ mtu 8950 type vxlan id 107 local 10.9.0.1 dstport 8472 nolearning$/,
       ),
-      "ethtool -K k8sd-vxlan4 tx-checksum-ip-generic off",
       "ip -4 address replace 10.1.1.0/32 dev k8sd-vxlan4",
       "ip link set dev k8sd-vxlan4 up",
       `ip -4 neigh replace 10.0.0.2 lladdr ${hardware} dev k8sd-vxlan4 nud permanent`,
@@ -196,12 +197,9 @@ describe("routes to the Pods of other nodes", () => {
     };
     const members = [aMember("n1"), aMember("n2")].map((each) => ({ ...each, podCidrs: each.podCidrs.slice(0, 1) }));
     const run = machine(answers, done);
-    const routes = routePods("n1", {
+    const routes = routesOfN1({
       run,
-      kernelRoutes: async () => "",
       members: () => members,
-      tunnelPort,
-      encryption,
     });
     await routes.reconcile(AbortSignal.timeout(1_000));
     expect(done).toEqual(["ip -4 route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 107"]);
@@ -213,12 +211,9 @@ describe("routes to the Pods of other nodes", () => {
     const near = "10.0.0.2 dev eth0 src 10.0.0.1";
     const run = machine({ "-4 route show proto 107": shown, "-4 route get 10.0.0.2": near }, done);
     const members = [aMember("n1"), aMember("n2")].map((each) => ({ ...each, podCidrs: each.podCidrs.slice(0, 1) }));
-    const routes = routePods("n1", {
+    const routes = routesOfN1({
       run,
-      kernelRoutes: async () => "",
       members: () => members,
-      tunnelPort,
-      encryption,
     });
     await routes.reconcile(AbortSignal.timeout(1_000));
     expect(done).toEqual(["ip -4 route replace 10.1.2.0/24 via 10.0.0.2 proto 107"]);
@@ -230,10 +225,9 @@ describe("routes to the Pods of other nodes", () => {
     const answers = { "-4 route show proto 107": plain, "-4 route get 10.0.0.2": "10.0.0.2 dev eth0 src 10.0.0.1" };
     const members = ["n1", "n2", "n3"].map((id) => aMember(id, { podCidrs: [`10.1.${id.slice(1)}.0/24`] }));
     let state: EncryptionState = "preparing";
-    const routes = routePods("n1", {
+    const routes = routesOfN1({
       run: (argv, options) => machine(answers, done)(argv, options),
       members: () => members,
-      tunnelPort,
       encryption: { prepare: async () => state },
       kernelRoutes: async () => state,
     });
@@ -253,5 +247,78 @@ describe("routes to the Pods of other nodes", () => {
       "ip -4 route replace 10.1.2.0/24 via 10.0.0.2 proto 107",
       "ip -4 route replace 10.1.3.0/24 via 10.0.0.3 proto 107",
     ]);
+  });
+
+  const pair = [aMember("n1"), aMember("n2")].map((each) => ({ ...each, podCidrs: each.podCidrs.slice(0, 1) }));
+  const onLink = {
+    "-4 route get 10.0.0.2": "10.0.0.2 dev eth0 src 10.0.0.1",
+    "link show dev eth0": "3: eth0: <BROADCAST,UP> mtu 9001 qdisc",
+  };
+  const tunnelRoute = "ip -4 route replace 10.1.2.0/24 via 10.0.0.2 dev k8sd-vxlan4 onlink proto 107";
+
+  test("follow network.routing, and the interface of the last tunnel is removed", async () => {
+    const done: string[] = [];
+    const answers = { ...onLink, "-4 route show proto 107": "10.1.2.0/24 via 10.0.0.2 dev eth0 \n" };
+    let mode: RoutingMode = "auto";
+    const routes = routesOfN1({ run: machine(answers, done), members: () => pair, mode: () => mode });
+    const commands = async () => {
+      await routes.reconcile(AbortSignal.timeout(1_000));
+      return done.splice(0);
+    };
+    expect([await commands(), await commands()]).toEqual([[], []]);
+    mode = "tunnel";
+    expect(await commands()).toEqual(expect.arrayContaining([expect.stringContaining(" mtu 8951 "), tunnelRoute]));
+    answers["-4 route show proto 107"] = "10.1.2.0/24 via 10.0.0.2 dev k8sd-vxlan4 onlink \n";
+    expect(await commands()).toEqual([]);
+    mode = "direct";
+    expect(await commands()).toEqual(["ip -4 route replace 10.1.2.0/24 via 10.0.0.2 proto 107"]);
+    answers["-4 route show proto 107"] = "10.1.2.0/24 via 10.0.0.2 dev eth0 \n";
+    expect(await commands()).toEqual(["ip link delete k8sd-vxlan4"]);
+  });
+
+  test("stay in their tunnel after a restart of k8sd, while the API server is away", async () => {
+    const done: string[] = [];
+    const shown = { "-4 route show proto 107": "10.1.2.0/24 via 10.0.0.2 dev k8sd-vxlan4 onlink \n" };
+    const notices = createNotices();
+    const routes = routesOfN1({ run: machine({ ...onLink, ...shown }, done), members: () => pair, notices }, false);
+    await routes.reconcile(AbortSignal.timeout(1_000));
+    expect(done.at(-1)).toBe(tunnelRoute);
+    expect(notices.all()).toMatchObject([{ name: "PodRouting", reason: "SwitchedToTunnel", harmless: true }]);
+  });
+
+  test("keep the tunnel to another network with network.routing=direct, and a note says so", async () => {
+    const done: string[] = [];
+    const notices = createNotices();
+    const run = machine({ "-4 route get 10.0.0.2": "10.0.0.2 via 10.9.0.254 dev eth0" }, done);
+    const routes = routesOfN1({ run, members: () => pair, mode: () => "direct", notices });
+    await routes.reconcile(AbortSignal.timeout(1_000));
+    expect(done.at(-1)).toBe(tunnelRoute);
+    expect(notices.all()).toMatchObject([{ message: expect.stringContaining("direct has no effect for n2") }]);
+  });
+
+  test("get a tunnel without offloads on a machine that is known to damage packets", async () => {
+    const done: string[] = [];
+    const broken = { mode: () => "tunnel" as const, hasBrokenOffloads: async () => true };
+    await routesOfN1({ run: machine(onLink, done), members: () => pair, ...broken }).reconcile(AbortSignal.timeout(1_000));
+    expect(done).toContain("ethtool -K k8sd-vxlan4 tx-checksum-ip-generic off");
+  });
+
+  test("are maintained while WireGuard fails, and no new one carries plain text", async () => {
+    const done: string[] = [];
+    const kept = "10.1.2.0/24 dev k8sd-wireguard scope link \n";
+    const answers = { "-4 route show proto 107": `${kept}10.1.9.0/24 dev k8sd-wireguard scope link \n` };
+    const members = ["n1", "n2", "n3"].map((id) => aMember(id, { podCidrs: [`10.1.${id.slice(1)}.0/24`] }));
+    let state: EncryptionState = "failed";
+    const encryption = { prepare: async () => state };
+    const routes = routesOfN1({ run: machine(answers, done), members: () => members, encryption });
+    await routes.reconcile(AbortSignal.timeout(1_000));
+    expect(done.splice(0)).toEqual([
+      "ip -4 route replace unreachable 10.1.3.0/24 proto 107",
+      "ip -4 route del 10.1.9.0/24 proto 107",
+    ]);
+    state = "preparing";
+    answers["-4 route show proto 107"] = `${kept}unreachable 10.1.3.0/24 \n`;
+    await routes.reconcile(AbortSignal.timeout(1_000));
+    expect(done).toEqual(["ip -4 route replace 10.1.3.0/24 dev k8sd-wireguard proto 107"]);
   });
 });
