@@ -9,6 +9,7 @@ import { benchMesh } from "./mesh.ts";
 import { benchPki } from "./pki.ts";
 import { type Figure, table } from "./result.ts";
 import { benchSoak } from "./soak.ts";
+import { benchTunnel } from "./tunnel.ts";
 import { benchUpgrade } from "./upgrade.ts";
 
 /** `pnpm bench NAME [--json FILE]` prints figures with their goals, and exits with 1 when a goal is missed. */
@@ -21,6 +22,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   mesh: benchMesh,
   pki: benchPki,
   soak: benchSoak,
+  tunnel: benchTunnel,
   upgrade: benchUpgrade,
 };
 

@@ -3,7 +3,7 @@ import { Agent, createServer as createHttpServer, get } from "node:http";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** Runs in the network of a Pod, started by features.ts. Prints a JSON object. */
+/** Runs in the network of a Pod, started by pod-traffic.ts. Prints a JSON object. */
 
 const [task = "", address = "", name = ""] = process.argv.slice(2);
 const seconds = 5;

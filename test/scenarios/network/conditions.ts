@@ -6,7 +6,7 @@ import type { Host } from "../../hosts/types.ts";
 const timeout = 180_000;
 
 /** The text of a condition that is not met; empty when it is. */
-async function messageOf(host: Host, condition: string): Promise<string> {
+export async function messageOf(host: Host, condition: string): Promise<string> {
   const { stdout, stderr } = await k8s(host, ["status", "--output-format", "json"]);
   if (stdout === "") return stderr;
   const { conditions } = JSON.parse(stdout) as { conditions: { name: string; ok: boolean; message: string }[] };
