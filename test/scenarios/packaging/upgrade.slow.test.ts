@@ -10,7 +10,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../membership/join/nodes.ts";
-import { startPod } from "../membership/join/pods.ts";
+import { fetches, fieldOf, startPod } from "../membership/join/pods.ts";
 import { createInstallHost, giveImages, type InstallHost, packageMs, unpack } from "./install-host.ts";
 
 const reason = hostsUnavailable();
@@ -19,6 +19,28 @@ if (reason !== undefined) console.log(`skipped: ${reason}`);
 const packages = "/mnt/packages";
 /** The archive of an earlier release. By default, one of this release with the Kubernetes of the minor version before. */
 const earlierArchive = process.env.K8SD_EARLIER_ARCHIVE;
+
+/**
+ * Lets a Pod send ten echo requests a second.
+ * @returns counts the requests so far, and lists the numbers of those without a reply
+ */
+async function startPings(via: Host, pod: string, address: string) {
+  const inPod = (script: string) => kubectl(via, "exec", pod, "--", "sh", "-c", script);
+  const replies = async () => [...(await inPod("cat /www/pings")).matchAll(/seq=(\d+) /g)].map(([, seq]) => Number(seq));
+  /** A reply after this moment proves that no loss is still going on. */
+  const nextReply = async () => {
+    const { length } = await replies();
+    await expect.poll(async () => (await replies()).length).toBeGreaterThan(length);
+  };
+  await inPod(`: >/www/pings; busybox ping -i 0.1 ${address} >>/www/pings 2>&1 </dev/null &`);
+  await nextReply();
+  return async () => {
+    await nextReply();
+    const answered = new Set(await replies());
+    const sent = Math.max(...answered) + 1;
+    return { sent, lost: Array.from({ length: sent }, (_, seq) => seq).filter((seq) => !answered.has(seq)) };
+  };
+}
 
 describe.skipIf(reason !== undefined)("a control plane and a worker with the archive before", () => {
   let out: string;
@@ -71,16 +93,26 @@ describe.skipIf(reason !== undefined)("a control plane and a worker with the arc
     if (out !== undefined) await rm(out, { recursive: true, force: true });
   });
 
-  test("are upgraded one after the other while their Pods run", async () => {
+  test("are upgraded one after the other while their Pods run, and no packet between them is lost", async () => {
     const before = { kubelets: await kubelets(), containers: await containers() };
+    const address = await fieldOf(n1, "pod", "web-w1", ".status.podIP");
+    await fetches(n1, "web-n1", address, "web-w1");
+    const countPings = await startPings(n1, "web-n1", address);
     for (const host of [n1, w1]) {
+      const earlier = await released(host);
       const { exitCode, stderr } = await install(host, "today");
       expect(exitCode, stderr).toBe(0);
+      expect(await released(host)).not.toBe(earlier);
       await becomesReady(host);
     }
-    await expect.poll(async () => (await kubelets())[0]).not.toBe(before.kubelets[0]);
-    await expect.poll(async () => new Set(await kubelets()).size).toBe(1);
+    const version = (await n1.run("/snap/k8s/current/bin/kubelet", "--version")).stdout.trim().split(" ").at(-1);
+    await expect.poll(kubelets).toEqual([version, version]);
+    // An earlier release of k8sd may have the same Kubernetes.
+    if (earlierArchive === undefined) expect(before.kubelets).not.toContain(version);
     expect(await containers()).toBe(before.containers);
+    const { sent, lost } = await countPings();
+    console.log(`${lost.length} of ${sent} packets were lost during the upgrade`);
+    expect(lost).toEqual([]);
   });
 
   test(
