@@ -68,4 +68,3 @@ export async function measureBridge(host: Host): Promise<Load> {
   using _server = await serve(server, client);
   return await load(client, "tcp", server.address);
 }
-

@@ -77,10 +77,14 @@ describe.skipIf(reason !== undefined)("two nodes on a switch that drops packets 
   const annotation = (node: string, name: string) =>
     fieldOf(founder, "node", node, `.metadata.annotations.k8sd\\.io/${name}`);
   const offloads = (link: string) =>
-    onBoth(async (host) => /tx-checksum-ip-generic: (\w+)/.exec((await host.tryRun(["ethtool", "-k", link])).stdout)?.[1]);
+    onBoth(
+      async (host) => /tx-checksum-ip-generic: (\w+)/.exec((await host.tryRun(["ethtool", "-k", link])).stdout)?.[1],
+    );
   const addressesOf = async (pod: string) => (await fieldOf(founder, "pod", pod, ".status.podIPs[*].ip")).split(" ");
   const says = (condition: string, text: string) =>
-    expect.poll(() => onBoth((host) => messageOf(host, condition)), soon).toEqual(Array(2).fill(expect.stringContaining(text)));
+    expect
+      .poll(() => onBoth((host) => messageOf(host, condition)), soon)
+      .toEqual(Array(2).fill(expect.stringContaining(text)));
   const isMet = (condition: string) =>
     expect.poll(() => onBoth((host) => messageOf(host, condition)), soon).toEqual(["", ""]);
 
@@ -142,7 +146,9 @@ describe.skipIf(reason !== undefined)("two nodes on a switch that drops packets 
   test("follow network.routing in both directions", async () => {
     await setRouting("direct");
     await expect.poll(links, soon).toEqual(direct);
-    await expect.poll(async () => (await onBoth((host) => host.run("ip", "link"))).map(({ stdout }) => stdout).join(""), soon).not.toContain("vxlan");
+    await expect
+      .poll(async () => (await onBoth((host) => host.run("ip", "link"))).map(({ stdout }) => stdout).join(""), soon)
+      .not.toContain("vxlan");
     await setRouting("tunnel");
     await expect.poll(links, soon).toEqual(tunnelled);
     await isMet("PodRouting");
@@ -170,7 +176,9 @@ describe.skipIf(reason !== undefined)("two nodes on a switch that drops packets 
   });
 
   test("try it again, and switch off only the offloads that damage packets", async () => {
-    const probes = await Promise.all(["n1", "w1"].map(async (node) => (await annotation(node, "pod-probe")).split(",")));
+    const probes = await Promise.all(
+      ["n1", "w1"].map(async (node) => (await annotation(node, "pod-probe")).split(",")),
+    );
     await setSwitch(...addressChecks, brokenCard(probes.flat().filter((address) => !address.includes(":"))));
     const logged = () => onBoth(async (host) => (await host.journal("k8sd")).includes("offloads that damage packets"));
     await expect.poll(logged, soon).toEqual([true, true]);

@@ -26,7 +26,8 @@ const earlierArchive = process.env.K8SD_EARLIER_ARCHIVE;
  */
 async function startPings(via: Host, pod: string, address: string) {
   const inPod = (script: string) => kubectl(via, "exec", pod, "--", "sh", "-c", script);
-  const replies = async () => [...(await inPod("cat /www/pings")).matchAll(/seq=(\d+) /g)].map(([, seq]) => Number(seq));
+  const replies = async () =>
+    [...(await inPod("cat /www/pings")).matchAll(/seq=(\d+) /g)].map(([, seq]) => Number(seq));
   /** A reply after this moment proves that no loss is still going on. */
   const nextReply = async () => {
     const { length } = await replies();

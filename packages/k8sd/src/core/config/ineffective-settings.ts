@@ -4,8 +4,8 @@ import { annotation } from "./annotations.ts";
 import { annotated, argumentsPrefix, clusterArguments, splitArguments } from "./arguments.ts";
 import { applyDefaults } from "./defaults.ts";
 import { isEncrypted } from "./encryption.ts";
-import { routingMode } from "./routing.ts";
 import { type Problem, problem } from "./problems.ts";
+import { routingMode } from "./routing.ts";
 import { type ClusterConfig, type NodeConfig, nodeServices, type ResolvedClusterConfig } from "./types.ts";
 import { toUserFacing } from "./user-facing.ts";
 

@@ -6,13 +6,13 @@ import { argumentProblems } from "./arguments.ts";
 import { bgpPeerProblems } from "./bgp-peers.ts";
 import { datastoreServers } from "./datastore-servers.ts";
 import { encryptionProblems } from "./encryption.ts";
-import { routingProblems } from "./routing.ts";
 import { ingressProblems } from "./ingress.ts";
 import { loadBalancerOverlaps, loadBalancerValues, missingBgpKeys } from "./load-balancer.ts";
 import { oidcProblems } from "./oidc.ts";
 import { nodePrefix } from "./pod-ranges.ts";
 import { type Problem, problem, throwProblems } from "./problems.ts";
 import { deadNodes } from "./remove-dead-after.ts";
+import { routingProblems } from "./routing.ts";
 import { tunnelPortProblems } from "./tunnel-port.ts";
 import type { ClusterConfig } from "./types.ts";
 

@@ -73,8 +73,8 @@ export function createPaths(options: PathsOptions) {
     datastoreUrl: join(state, "datastore-url"),
     /** The name servers that kubelet gives to Pods. */
     resolvConf: join(state, "resolv.conf"),
-    /** Exists only while WireGuard reads it, because it contains a key. */
-    wireguardConfig: join(state, "wireguard.conf"),
+    /** Exists only while WireGuard reads it, because it contains a key. Ubuntu's AppArmor lets `wg` read only this directory. */
+    wireguardConfig: join(root, "etc/wireguard/k8sd-wireguard.conf"),
     /** The name servers that CoreDNS asks on this node, as a part of its configuration. Pods may read the directory. */
     dnsForward: join(snapCommon, "var/lib/k8sd/dns/forward.conf"),
     datastore: join(snapCommon, "var/lib/k8s-datastore"),

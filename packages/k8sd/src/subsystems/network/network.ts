@@ -1,5 +1,7 @@
+import { release } from "node:os";
 import type { NodeSpec } from "../../core/components/component.ts";
 import { isEncrypted } from "../../core/config/encryption.ts";
+import { routingMode } from "../../core/config/routing.ts";
 import { tunnelPort } from "../../core/config/tunnel-port.ts";
 import type { Core } from "../../core/core.ts";
 import type { LocalNode } from "../../core/node/record.ts";
@@ -16,12 +18,20 @@ import { followNameServers } from "./follow-name-servers.ts";
 import { enforcePolicies } from "./policies/enforce-policies.ts";
 import { checkPodNetwork } from "./probe/check-pod-network.ts";
 import { createOtherPodProbes } from "./probe/other-nodes.ts";
+import { createWaysReview } from "./probe/review-ways.ts";
 import { enableForwarding } from "./routing/enable-forwarding.ts";
 import { filterTunnels } from "./routing/filter-tunnels.ts";
+import { hasBrokenOffloads } from "./routing/offloads.ts";
 import { createPodEncryption, type PodEncryption } from "./routing/pod-encryption.ts";
-import { readKernelRoutes, routePods } from "./routing/route-pods.ts";
+import { readKernelRoutes, routePods, wantedRoutes } from "./routing/route-pods.ts";
 import { routeServices } from "./routing/route-services.ts";
+import { createTunnelChoice } from "./routing/tunnel-choice.ts";
+import { followTunnelVotes, publishTunnelVotes } from "./routing/tunnel-votes.ts";
 import { encryptionPossible, findWireguardObstacle } from "./routing/wireguard.ts";
+import { wakeable } from "./wakeable.ts";
+
+/** How long a successful trial of WireGuard counts. */
+const encryptionTrialMs = 300_000;
 
 /** The Pod network: forwarding, routes, firewall, policies, and the probe that checks them. */
 export function createNetwork(core: Core): Subsystem & { readonly api: NetworkApi } {
@@ -29,6 +39,15 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
   const spec = (): NodeSpec => core.self().spec;
   const nameServers = followNameServers(core);
   let probeAddresses: readonly string[] = [];
+  let canEncryptUntil = Number.NEGATIVE_INFINITY;
+
+  async function encryptionSupport(signal: AbortSignal): Promise<string> {
+    if (!hasPodNetwork(core.self())) return "";
+    if (performance.now() < canEncryptUntil) return encryptionPossible;
+    const obstacle = await findWireguardObstacle(host, signal);
+    if (obstacle === undefined) canEncryptUntil = performance.now() + encryptionTrialMs;
+    return obstacle ?? encryptionPossible;
+  }
 
   function podNetworkControllers(member: Member): readonly Controller[] {
     const { nodeId } = member.node;
@@ -50,38 +69,61 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
     const encryption: PodEncryption = {
       prepare: async (known, signal) => {
         const state = await wireguard.prepare(known, signal);
-        spoofing.setEncryption(state);
+        if (state !== "failed") spoofing.setEncryption(state);
         return state;
       },
     };
+    const mode = () => routingMode(config());
+    const choice = createTunnelChoice(nodeId, {
+      members,
+      mode,
+      tunnelPort: port,
+      changed: (what): void => (what === "ways" ? probe : publishVotes).wake(),
+      now: () => performance.now(),
+    });
+    const votes = { name: member.node.spec.name, members, choice };
+    const publishVotes = wakeable(publishTunnelVotes(votes, member.kubeAs("kubelet")));
     const check = checkPodNetwork(spec, {
       host,
       isBusy: core.isBusy,
       notices,
       others: createOtherPodProbes(nodeId, { members, isAlive: core.isAlive, kube: member.kubeAs("proxy") }),
+      ways: createWaysReview({ host, routes: () => wantedRoutes(nodeId, members()), choice, log }),
       publish: (addresses) => {
         probeAddresses = addresses;
       },
       log,
       now,
     });
+    const probe = wakeable(check);
     return [
-      routePods(nodeId, { run: host.run, members, tunnelPort: port, encryption, kernelRoutes: readKernelRoutes }),
+      routePods(nodeId, {
+        run: host.run,
+        members,
+        mode,
+        choice,
+        tunnelPort: port,
+        hasBrokenOffloads: () => hasBrokenOffloads(host.paths.root, release()),
+        encryption,
+        kernelRoutes: readKernelRoutes,
+        notices,
+      }),
+      member.afterApiServer(followTunnelVotes(votes, member.kubeAs("proxy"))),
+      publishVotes,
       filterTunnels({ host, notices, members, tunnelPort: port }),
       member.node.firewall === "nftables" ? applyPodTable(spec, host) : applyPodFirewall(spec, host),
       configureFirewalld(spec, host, log),
       configureNetworkManager(host),
       spoofing,
       enforcePolicies(spec, { host, notices, kube: member.kubeAs("proxy") }),
-      member.afterApiServer(check),
+      member.afterApiServer(probe),
     ];
   }
 
   return {
     api: {
       probeAddresses: () => probeAddresses,
-      encryptionSupport: async (signal) =>
-        hasPodNetwork(core.self()) ? ((await findWireguardObstacle(host, signal)) ?? encryptionPossible) : "",
+      encryptionSupport,
     },
     // kubelet needs the resolvers when it starts.
     prepare: (signal) => nameServers.reconcile(signal),

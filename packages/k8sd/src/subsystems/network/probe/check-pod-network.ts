@@ -11,12 +11,12 @@ import { releaseLostAddresses } from "../cni/reserved-addresses.ts";
 import { askNetwork } from "./ask-network.ts";
 import { gatherEvidence, missingRulesNotice, savedRules } from "./evidence.ts";
 import { explainPodNetwork, provenCause } from "./explain.ts";
-import type { Probed } from "./offload-trial.ts";
-import type { WaysReview } from "./review-ways.ts";
 import { foreignNetworkNotice } from "./foreign-cni-config.ts";
 import { nameServersNotice, type PodNameServers, readPodNameServers } from "./name-servers.ts";
+import type { Probed } from "./offload-trial.ts";
 import type { OtherPodProbes, OtherProbe } from "./other-nodes.ts";
 import { createPodProbe, isConnected, type PodProbe } from "./pod-probe.ts";
+import type { WaysReview } from "./review-ways.ts";
 import { isReached, type Target, targetsHere, targetsOn } from "./targets.ts";
 
 export interface PodNetworkCheckDeps {
@@ -207,7 +207,8 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
       const lasting = silentNow.filter((address) => address !== servers.cluster || silentBefore.includes(address));
       silentBefore = silentNow;
       notices.set("NameServersAnswer", nameServersNotice(servers, lasting));
-      if (found.others !== undefined) await ways.take(found.others, beganAt, (again) => ask(again, signal, probe), signal);
+      if (found.others !== undefined)
+        await ways.take(found.others, beganAt, (again) => ask(again, signal, probe), signal);
       return periodMs;
     },
   };

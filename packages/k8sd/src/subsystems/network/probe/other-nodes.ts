@@ -58,7 +58,11 @@ export function createOtherPodProbes(selfId: string, { members, isAlive, kube }:
      * @param first names of nodes that come before the others, because they did not answer
      * @param urgent names of nodes that are included however many they are
      */
-    async next(first: readonly string[], signal: AbortSignal, urgent: readonly string[] = []): Promise<readonly OtherProbe[]> {
+    async next(
+      first: readonly string[],
+      signal: AbortSignal,
+      urgent: readonly string[] = [],
+    ): Promise<readonly OtherProbe[]> {
       const names = candidates();
       const rest = names.filter((name) => !first.includes(name));
       const start = rest.length === 0 ? 0 : turn++ % Math.ceil(rest.length / atOnce);

@@ -2,10 +2,10 @@ import { contains, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import type { Logger } from "pino";
 import { defaultPorts } from "../../../core/config/defaults.ts";
 import type { Host } from "../../../core/host/host.ts";
-import { askNetwork } from "./ask-network.ts";
 import type { Route } from "../routing/route-pods.ts";
 import type { TunnelChoice } from "../routing/tunnel-choice.ts";
 import { type Family, tunnelLinks } from "../routing/tunnels.ts";
+import { askNetwork } from "./ask-network.ts";
 import { type AskAgain, createOffloadTrial, type Probed } from "./offload-trial.ts";
 import type { Target } from "./targets.ts";
 

@@ -1,17 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
+import type { RoutingMode } from "../../../core/config/routing.ts";
 import type { Host } from "../../../core/host/host.ts";
 import { runsPods } from "../../../core/ledger/member-facts.ts";
+import type { Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
 import type { EncryptionState, PodEncryption } from "./pod-encryption.ts";
 import { routeProtocol } from "./route-protocol.ts";
-import { addTunnelPeer, ensureTunnelLink, type Family, pathTo, removeTunnelLink, type TunnelEnd, tunnelLinks } from "./tunnels.ts";
-import type { RoutingMode } from "../../../core/config/routing.ts";
-import type { Notices } from "../../../core/node/notices.ts";
 import { routingNote } from "./routing-note.ts";
 import type { TunnelChoice } from "./tunnel-choice.ts";
+import {
+  addTunnelPeer,
+  ensureTunnelLink,
+  type Family,
+  pathTo,
+  removeTunnelLink,
+  type TunnelEnd,
+  tunnelLinks,
+} from "./tunnels.ts";
 import { wireguardLink } from "./wireguard.ts";
 
 /** Shorter than the start of a Pod on a new node. */
@@ -88,7 +96,8 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
   async function present(family: Family, signal: AbortSignal): Promise<readonly PresentRoute[]> {
     const { stdout } = await ip(signal, family, "route", "show", "proto", routeProtocol);
     return stdout.split("\n").flatMap((line): PresentRoute[] => {
-      const [, blocked, to, via = "", dev = ""] = /^(unreachable )?(\S+)(?: via (\S+))?(?: dev (\S+))?/.exec(line) ?? [];
+      const [, blocked, to, via = "", dev = ""] =
+        /^(unreachable )?(\S+)(?: via (\S+))?(?: dev (\S+))?/.exec(line) ?? [];
       // Routes to Services have no gateway either (route-services.ts).
       const isOther = via === "" && dev !== wireguardLink && blocked === undefined;
       return to === undefined || isOther ? [] : [{ family, to, via, dev }];
@@ -117,7 +126,14 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
     } else {
       mtus.set(via, path.mtu);
       const mtu = Math.min(...[...mtus].flatMap(([peer, size]) => (isOfFamily(peer) ? [size] : [])));
-      const end = { family, address, podCidr, port: deps.tunnelPort(), mtu, offloads: !(await deps.hasBrokenOffloads()) };
+      const end = {
+        family,
+        address,
+        podCidr,
+        port: deps.tunnelPort(),
+        mtu,
+        offloads: !(await deps.hasBrokenOffloads()),
+      };
       if (!isDeepStrictEqual(end, ends.get(family))) {
         ends.set(family, undefined);
         await ensureTunnelLink(end, deps, signal);
@@ -131,7 +147,11 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
   }
 
   /** The command that a route needs while the cluster encrypts packets. */
-  function encrypt({ family, to }: Route, earlier: PresentRoute | undefined, state: EncryptionState): readonly string[] {
+  function encrypt(
+    { family, to }: Route,
+    earlier: PresentRoute | undefined,
+    state: EncryptionState,
+  ): readonly string[] {
     const replace = (...target: string[]) => [family, "route", "replace", ...target, "proto", routeProtocol];
     // Without a route, the packets would go to the default gateway in plain text.
     if (state === "failed") return earlier === undefined ? replace("unreachable", to) : [];

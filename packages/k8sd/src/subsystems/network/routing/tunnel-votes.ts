@@ -39,7 +39,10 @@ function readVotes(node: Node, counts: (range: string) => boolean): Votes | unde
 }
 
 /** Follows the votes of all nodes. @param kube the API server as a user that may watch all Nodes */
-export function followTunnelVotes({ name: own, members, choice }: VotesDeps, kube: () => Promise<KubeClient>): Controller {
+export function followTunnelVotes(
+  { name: own, members, choice }: VotesDeps,
+  kube: () => Promise<KubeClient>,
+): Controller {
   function reduce(node: Node) {
     const name = node.metadata?.name ?? "";
     const ranges = members().flatMap((member) => (member.name === own ? member.podCidrs : []));

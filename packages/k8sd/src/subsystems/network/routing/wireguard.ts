@@ -1,10 +1,10 @@
 import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { tryInEmptyNamespace } from "../../../core/host/empty-namespace.ts";
 import { hostPort } from "@k8sd/lib/address.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { tryInEmptyNamespace } from "../../../core/host/empty-namespace.ts";
 import type { Host } from "../../../core/host/host.ts";
 
 /** The interface through which encrypted packets reach the Pods of other nodes. */

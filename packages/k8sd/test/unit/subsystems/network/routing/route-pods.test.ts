@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
+import type { RoutingMode } from "../../../../../src/core/config/routing.ts";
 import type { Host } from "../../../../../src/core/host/host.ts";
+import { createNotices } from "../../../../../src/core/node/notices.ts";
 import type { KnownMember } from "../../../../../src/core/peers/roster.ts";
 import type { EncryptionState } from "../../../../../src/subsystems/network/routing/pod-encryption.ts";
-import type { RoutingMode } from "../../../../../src/core/config/routing.ts";
-import { createNotices } from "../../../../../src/core/node/notices.ts";
-import { createTunnelChoice } from "../../../../../src/subsystems/network/routing/tunnel-choice.ts";
 import { type RoutesDeps, routePods, wantedRoutes } from "../../../../../src/subsystems/network/routing/route-pods.ts";
+import { createTunnelChoice } from "../../../../../src/subsystems/network/routing/tunnel-choice.ts";
 
 function aMember(id: string, change: Partial<KnownMember> = {}): KnownMember {
   const number = id.slice(1);
@@ -299,7 +299,9 @@ describe("routes to the Pods of other nodes", () => {
   test("get a tunnel without offloads on a machine that is known to damage packets", async () => {
     const done: string[] = [];
     const broken = { mode: () => "tunnel" as const, hasBrokenOffloads: async () => true };
-    await routesOfN1({ run: machine(onLink, done), members: () => pair, ...broken }).reconcile(AbortSignal.timeout(1_000));
+    await routesOfN1({ run: machine(onLink, done), members: () => pair, ...broken }).reconcile(
+      AbortSignal.timeout(1_000),
+    );
     expect(done).toContain("ethtool -K k8sd-vxlan4 tx-checksum-ip-generic off");
   });
 
