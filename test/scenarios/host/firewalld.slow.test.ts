@@ -15,7 +15,7 @@ if (reason !== undefined) console.log(`skipped: ${reason}`);
 /** With the libraries that a machine with Python, GLib and systemd may lack. */
 const wish = {
   suites: ["bookworm"],
-  minimum: "1.3~",
+  minimum: "1.3.0~",
   packages: [
     ...["firewalld", "python3-firewall", "python3-nftables", "python3-jsonschema", "python3-attr", "python3-dbus"],
     ...["python3-pyrsistent", "python3-gi", "gir1.2-glib-2.0", "gir1.2-nm-1.0", "libgirepository-1.0-1"],
@@ -23,13 +23,15 @@ const wish = {
     ...["dbus", "dbus-bin", "dbus-daemon", "dbus-system-bus-common", "libdbus-1-3"],
   ],
 };
-const merge = "cp -a lib/. usr/lib/; rm -rf lib usr/share/doc usr/share/man usr/share/locale";
+/** Merges /lib into /usr, and makes the link that the package's installation would make. */
+const merge = `cp -a lib/. usr/lib/; rm -rf lib usr/share/doc usr/share/man usr/share/locale
+cd usr/share/polkit-1/actions; ln -s org.fedoraproject.FirewallD1.server.policy.choice org.fedoraproject.FirewallD1.policy`;
 
 const start = `
 cp -a /mnt/etc/firewalld /mnt/etc/NetworkManager /etc/
 grep -q ^messagebus: /etc/passwd || { echo messagebus:x:990:990::/:/bin/false >>/etc/passwd; echo messagebus:x:990: >>/etc/group; }
 systemctl start dbus firewalld NetworkManager
-until firewall-cmd --state; do sleep 1; done
+timeout 100 sh -c 'until firewall-cmd --state; do sleep 1; done'
 `;
 const soon = { timeout: 180_000, interval: 2_000 };
 

@@ -59,6 +59,12 @@ describe.skipIf(reason !== undefined)("a node whose kernel lacks the modules of 
     await expect(bootstrap(host, config)).rejects.toThrow(/--proxy-mode=ipvs needs iptables.*kernel-modules-extra/s);
   });
 
+  test("names the remedy when /dev/shm cannot be written", async () => {
+    const script = "mount -o remount,bind,ro /dev/shm; k8sd x-check";
+    const { stderr } = await host.tryRun(["unshare", "--mount", "sh", "-c", script]);
+    expect(stderr).toMatch(/cannot be written to \/dev\/shm.*mount -t tmpfs/);
+  });
+
   test("serves Pods, Services, node ports and host ports, and masquerades", async () => {
     await bootstrap(host);
     await startWeb(host);

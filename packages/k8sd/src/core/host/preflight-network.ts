@@ -134,7 +134,8 @@ async function checkInput(host: Machine, signal: AbortSignal): Promise<Conflict 
     return undefined;
   } catch (error) {
     if (!(error instanceof AppError) || error.remedy === undefined) throw error;
-    return { message: errorText(error), remedy: error.remedy };
+    const message = `the input for programs cannot be written to /dev/shm (${errorText(error.cause)})`;
+    return { message, remedy: error.remedy };
   }
 }
 

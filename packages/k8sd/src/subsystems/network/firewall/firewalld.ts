@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isKind } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
@@ -64,8 +65,9 @@ async function loadedPolicies(host: Machine, signal: AbortSignal): Promise<reado
   try {
     const { stdout } = await host.run(["firewall-cmd", "--get-policies"], { signal });
     return firewalldPolicies.filter((name) => stdout.split(/\s+/).includes(name));
-  } catch {
+  } catch (error) {
     signal.throwIfAborted();
+    if (isKind(error, "timeout")) throw error;
     return undefined;
   }
 }

@@ -170,6 +170,19 @@ describe("the system check", () => {
     });
   });
 
+  test("tells the owner of a Raspberry Pi what to add to the kernel's command line", async () => {
+    await writeFile(join(host.root, "cgroup.controllers"), "cpuset cpu io pids\n");
+    await mkdir(join(host.root, "device-tree"));
+    await writeFile(join(host.root, "device-tree/model"), "Raspberry Pi 5 Model B Rev 1.0\0");
+    const preflight = createPreflight(
+      { proc: host.root, cgroupMount: host.root, cgroups: "v2" },
+      { uid: () => 0, now: Date.now, run: host.run },
+    );
+    expect(await preflight.system({ freeDisk: [] }, signal)).toMatchObject([
+      { remedy: "Append 'cgroup_enable=memory' to the line in /boot/firmware/cmdline.txt, and reboot." },
+    ]);
+  });
+
   test("accepts a suitable machine", async () => {
     await writeFile(join(host.root, "cgroup.controllers"), "cpuset cpu io memory hugetlb pids\n");
     const preflight = createPreflight(

@@ -28,6 +28,11 @@ describe("kube-proxy", () => {
       { "--cluster-cidr": "10.1.0.0/16,fd01::/108" },
     ],
     [
+      "on a node without iptables",
+      { network: { ...aNode().network, firewall: "nftables" as const } },
+      { "--proxy-mode": "nftables", "--nodeport-addresses": "0.0.0.0/0,::/0" },
+    ],
+    [
       "leaving read-only connection tracking alone",
       { machine: { ...machine, conntrackWritable: false } },
       {

@@ -1,4 +1,4 @@
-import { access, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { access, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "@k8sd/lib/app-error.ts";
@@ -9,6 +9,7 @@ import type { KubeClient } from "../../../../../src/core/kube/kube-client.ts";
 import type { KubeObject } from "../../../../../src/core/kube/resources.ts";
 import { createNotices } from "../../../../../src/core/node/notices.ts";
 import { enforcePolicies } from "../../../../../src/subsystems/network/policies/enforce-policies.ts";
+import { nftOfUbuntu, standInPrograms } from "../../../../support/stand-in-programs.ts";
 import { aNode, paths } from "../../../../unit/core/components/support.ts";
 
 const denyAll = {
@@ -78,6 +79,24 @@ test("writes the rules of this node's Pods", async () => {
     .poll(() => written[0])
     .toMatch(/^table inet k8sd-policies\ndelete table inet k8sd-policies\ntable inet k8sd-policies \{/);
   expect(written[0]).toContain("10.1.0.5 : goto");
+});
+
+test("applies the policies with an nft that refuses a socket as its input", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { run, directory } = await standInPrograms(stack, { nft: nftOfUbuntu });
+  objects = { networkpolicies: [denyAll], pods: [web], namespaces: [{ metadata: { name: "default" } }] };
+  start(run);
+  await expect.poll(() => readFile(join(directory, "rules"), "utf8"), { timeout: 20_000 }).toContain("10.1.0.5 : goto");
+  expect(faults()).toEqual([]);
+});
+
+test("does not blame the kernel when nft refuses its input", async () => {
+  objects = { networkpolicies: [denyAll], pods: [web] };
+  start(() => Promise.reject(new AppError("internal", 'Error: Not a regular file: "/dev/stdin"')));
+  await expect(running).rejects.toThrow("Not a regular file");
+  expect(faults()).toEqual(["NotApplied"]);
+  expect(notices.all()[0]?.message).toContain("Upgrade the package nftables");
+  notices.clear();
 });
 
 test("isolates a Pod as soon as the network plugins have given it an address", async () => {

@@ -73,3 +73,12 @@ table inet firewalld {
   expect(findDroppingChains(ruleset, "INPUT")).toEqual([{ table: "inet own", chain: "in" }]);
   expect(findDroppingChains(ruleset, "FORWARD")).toEqual([{ table: "inet firewalld", chain: "filter_FORWARD" }]);
 });
+
+test("blames a table with the name of iptables only without iptables, and firewalld only without k8sd's policies", () => {
+  const table = (name: string, more = "") =>
+    `table ${name} {\n\tchain forward {\n\t\ttype filter hook forward priority filter; policy drop;\n${more}\t}\n}\n`;
+  expect(findDroppingChains(table("ip filter"), "FORWARD", "iptables")).toEqual([]);
+  expect(findDroppingChains(table("ip filter"), "FORWARD", "nftables")).toHaveLength(1);
+  const policies = "\t\tjump filter_FWD_policy_k8sd-forward\n\t\tjump filter_IN_policy_k8sd-input\n";
+  expect(findDroppingChains(table("inet firewalld", policies), "FORWARD")).toEqual([]);
+});
