@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { execa } from "execa";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { becomesReady, bootstrap, k8s } from "../../expect-node.ts";
 import { expectRemoved } from "../../expect-removed.ts";
@@ -8,6 +9,7 @@ import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host, HostSnapshot } from "../../hosts/types.ts";
 import { createNode } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
+import { fetches, fieldOf, startPod } from "../membership/join/pods.ts";
 import { expectPolicyEnforced, expectTraffic, nodePort, startWeb } from "./web-node.ts";
 
 const reason = hostsUnavailable();
@@ -42,6 +44,10 @@ describe.skipIf(reason !== undefined)("a node whose kernel lacks the modules of 
     for (const name of ["iptables", "iptables-restore", "ip6tables", "ip6tables-restore"]) {
       await writeFile(join(layer, "local/sbin", name), withoutModules, { mode: 0o755 });
     }
+    // In an overlay, this device hides the file of a lower layer.
+    const hide = "for name in ip ip6; do for end in '' -save -restore; do mknod $name\"tables$end\" c 0 0; done; done";
+    await mkdir(join(layer, "hiding/sbin"), { recursive: true });
+    await execa("sh", ["-ec", hide], { cwd: join(layer, "hiding/sbin") });
     const staged = await stagedForTests();
     host = await createNode({ staged: { ...staged, usrLayers: [layer, ...staged.usrLayers] } });
     before = await host.snapshot();
@@ -86,6 +92,21 @@ describe.skipIf(reason !== undefined)("a node whose kernel lacks the modules of 
     expect(await proxyArgs()).toMatch(/--proxy-mode="?nftables/);
     expect((await host.run("nft", "list", "table", "ip", "cni_hostport")).stdout.match(/dnat to/g)).toHaveLength(1);
     await host.run("rm", "/etc/modules-installed");
+  });
+
+  test("is joined by a worker without the programs of iptables, which leaves nothing behind", async () => {
+    const staged = await stagedForTests();
+    const usrLayers = [join(layer, "hiding"), ...staged.usrLayers];
+    await using worker = await createNode({ name: "w1", network: host.network, staged: { ...staged, usrLayers } });
+    const empty = await worker.snapshot();
+    const token = (await host.run("k8s", "get-join-token", "w1", "--worker")).stdout.trim();
+    const joined = await k8s(worker, ["join-cluster", token, "--address", worker.address, "--timeout", "4m"]);
+    expect(joined.exitCode, joined.stderr).toBe(0);
+    await startPod(host, "far", "w1", "sleep", "86400");
+    await fetches(host, "far", await fieldOf(host, "service", "web", ".spec.clusterIP"), "web");
+    const left = await k8s(worker, ["leave", "--force"]);
+    expect(left.exitCode, left.stderr).toBe(0);
+    await expectRemoved(worker, { before: empty });
   });
 
   test("leaves nothing behind", async () => {

@@ -35,7 +35,7 @@ export function configureFirewalld(spec: () => NodeSpec, host: Machine, log: Hos
       if (isChecked && !isOutdated) return periodMs;
       const loaded = await loadedPolicies(host, signal);
       const needsReload = loaded !== undefined && (isOutdated || loaded.length < firewalldPolicies.length);
-      if (needsReload && !(await reloadWithoutLoss(host, signal))) {
+      if (needsReload && !(await trustsPods(spec(), host, signal)) && !(await reloadWithoutLoss(host, signal))) {
         log.warn({}, "Not reloading firewalld, which has unsaved changes");
       }
       isChecked = true;
@@ -58,6 +58,12 @@ export async function removeFirewalldPolicies(host: Machine, signal: AbortSignal
   for (const name of loaded) {
     await host.run(["firewall-cmd", `--policy=${name}`, "--remove-ingress-zone=ANY"], { signal });
   }
+}
+
+/** A reload interrupts Services, so it is not worth it where an administrator has let the Pods through. */
+async function trustsPods({ network }: NodeSpec, host: Machine, signal: AbortSignal): Promise<boolean> {
+  const words = (await host.run(["firewall-cmd", "--zone=trusted", "--list-all"], { signal })).stdout.split(/\s+/);
+  return network.podCidrs.every((cidr) => words.includes(cidr));
 }
 
 /** @returns k8sd's policies in the running firewalld; undefined when none runs */
