@@ -106,7 +106,6 @@ export async function mountVolume(name: string, directory: string, settings: Dri
   const [first] = hosts;
   if (first === undefined) throw new Error("there is no host to mount the volume on");
   const fs = async (...argv: string[]) => (await runCeph(first, "ceph", ...all, "fs", ...argv)).trim();
-  await fs("subvolumegroup", "create", fsName, "csi");
   await fs("subvolume", "create", fsName, name, `${2 ** 30}`, "--group_name", "csi", "--mode", "777");
   const path = await fs("subvolume", "getpath", fsName, name, "csi");
   for (const host of hosts) {

@@ -8,7 +8,7 @@ import { idOf, readObject, titleOf } from "../features/common/compare-object.ts"
 import type { ObjectId } from "../features/common/records.ts";
 import { createCephCommand, findCephBinary } from "./ceph-command.ts";
 import { findMonitors } from "./find-monitors.ts";
-import { defaultFileSystem, defaultPool, findPlaces } from "./find-places.ts";
+import { defaultFileSystem, defaultPool, findPlaces, volumeGroup } from "./find-places.ts";
 import { type Ceph, type CephPlaces, cephObjects, drivers } from "./objects.ts";
 import type { CephSecret, ConnectCephInput, ConnectCephStep, Findings } from "./plan.ts";
 
@@ -62,13 +62,19 @@ export function createConnectCephExecutors({
     }
     const classes = objects.filter(({ kind }) => kind === "StorageClass");
     context.add({ "storage-classes": classes.map(({ metadata }) => metadata.name) });
+    const { places, warnings = [] } = context.added() as Partial<Findings>;
+    if (places !== undefined) return;
+    const create = `ceph fs subvolumegroup create ${placesOf(context).fsName} ${volumeGroup}`;
+    const warning = `The StorageClass cephfs needs the subvolume group ${volumeGroup}. If it is missing, run '${create}'.`;
+    // This step runs again after a crash.
+    context.add({ warnings: [...new Set([...warnings, warning])] });
   }
 
   return {
     "find-monitors": {
       run: async (_step, { input, signal, add }) => add({ monitors: await findMonitors(input.monitors, signal) }),
     },
-    // No undo: a new pool stays, because deleting a pool can destroy data.
+    // No undo: a new pool or subvolume group stays, because deleting it can destroy data.
     "find-places": { run: (_step, context) => checkPlaces(context) },
     "find-drivers": {
       run: async (_step, context) => {

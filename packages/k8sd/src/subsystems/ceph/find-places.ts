@@ -17,6 +17,8 @@ export const defaultPool = "k8s-rbd";
 export const defaultFileSystem = "cephfs";
 
 const replicated = 1;
+/** The driver for CephFS keeps its volumes in this subvolume group, and does not create it. */
+export const volumeGroup = "csi";
 
 /**
  * Finds the pool and the file system for volumes.
@@ -45,7 +47,11 @@ export async function findPlaces(
     }
   };
   const rbdPool = await find(wanted.rbdPool, () => findPool(wanted, found.pools, ceph));
-  const fsName = await find(wanted.fsName, () => findFileSystem(wanted.fsName, ceph));
+  const fsName = await find(wanted.fsName, async () => {
+    const name = await findFileSystem(wanted.fsName, ceph);
+    await ensureVolumeGroup(name, ceph);
+    return name;
+  });
   if (rbdPool === undefined && fsName === undefined) throw new AppError("invalid", missing.join("; "));
   return { rbdPool, fsName, missing };
 }
@@ -87,4 +93,19 @@ async function findFileSystem(wanted: string | undefined, ceph: CephCommand): Pr
   if (all.includes(name)) return name;
   const remedy = all.length === 0 ? `Create it with 'ceph fs volume create ${name}'` : `There are ${all.join(", ")}`;
   throw new AppError("invalid", `there is no file system ${name}. ${remedy}`);
+}
+
+async function ensureVolumeGroup(fsName: string, ceph: CephCommand): Promise<void> {
+  try {
+    const groups = ((await ceph("fs", "subvolumegroup", "ls", fsName)) ?? []) as readonly { readonly name: string }[];
+    // Creating an existing group would reset its mode and owner.
+    if (groups.some(({ name }) => name === volumeGroup)) return;
+    await ceph("fs", "subvolumegroup", "create", fsName, volumeGroup);
+  } catch (error) {
+    throw new AppError(
+      "invalid",
+      `the subvolume group ${volumeGroup} of ${fsName} cannot be found or created: ${errorText(error)}. Check that Ceph's manager runs, and that the user has the right mgr 'allow rw'`,
+      { cause: error },
+    );
+  }
 }

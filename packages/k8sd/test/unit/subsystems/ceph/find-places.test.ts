@@ -10,13 +10,14 @@ const pool = (name: string, application = "rbd", type = 1) => ({
 });
 
 /** A Ceph cluster; commands that the user may not run are refused. */
-function ceph({ pools = [pool("k8s-rbd")], fileSystems = ["cephfs"], refused = /^$/ } = {}) {
+function ceph({ pools = [pool("k8s-rbd")], fileSystems = ["cephfs"], groups = ["csi"], refused = /^$/ } = {}) {
   const commands: string[] = [];
   const run = async (...argv: readonly string[]) => {
     const command = argv.join(" ");
     commands.push(command);
     if (refused.test(command)) throw new Error("Error EACCES: access denied");
     if (command === "osd dump") return { fsid, pools };
+    if (command.startsWith("fs subvolumegroup ls")) return groups.map((name) => ({ name }));
     return command === "fs ls" ? fileSystems.map((name) => ({ name })) : undefined;
   };
   return { run, commands };
@@ -26,7 +27,21 @@ describe("volumes on Ceph", () => {
   test("take the places that exist", async () => {
     const { run, commands } = ceph();
     expect(await findPlaces({ fsid }, nothing, run)).toEqual({ rbdPool: "k8s-rbd", fsName: "cephfs", missing: [] });
-    expect(commands).toEqual(["osd dump", "fs ls"]);
+    expect(commands).toEqual(["osd dump", "fs ls", "fs subvolumegroup ls cephfs"]);
+  });
+
+  test("get the subvolume group that the driver does not create", async () => {
+    const { run, commands } = ceph({ fileSystems: ["shared"], groups: ["other"] });
+    expect(await findPlaces({ fsid }, nothing, run)).toMatchObject({ fsName: "shared", missing: [] });
+    expect(commands.at(-1)).toBe("fs subvolumegroup create shared csi");
+  });
+
+  test("get no file system whose subvolume group cannot be created", async () => {
+    const { run } = ceph({ groups: [], refused: /subvolumegroup create/ });
+    const reason = "the subvolume group csi of cephfs cannot be found or created: Error EACCES";
+    const found = await findPlaces({ fsid }, nothing, run);
+    expect(found).toEqual({ rbdPool: "k8s-rbd", fsName: undefined, missing: [expect.stringContaining(reason)] });
+    await expect(findPlaces({ fsid }, { ...nothing, fsName: "cephfs" }, run)).rejects.toThrow(reason);
   });
 
   test("get their default pool, and the only file system whatever its name", async () => {
@@ -39,7 +54,7 @@ describe("volumes on Ceph", () => {
   test("finish a pool whose creation was interrupted, if the user may", async () => {
     const { run, commands } = ceph({ pools: [pool("k8s-rbd", "")], refused: /enable/ });
     expect(await findPlaces({ fsid }, nothing, run)).toMatchObject({ rbdPool: "k8s-rbd" });
-    expect(commands).toEqual(["osd dump", "osd pool application enable k8s-rbd rbd", "fs ls"]);
+    expect(commands.slice(0, 3)).toEqual(["osd dump", "osd pool application enable k8s-rbd rbd", "fs ls"]);
   });
 
   test("need one of both places", async () => {
