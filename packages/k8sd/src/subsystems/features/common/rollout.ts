@@ -2,6 +2,7 @@ import { isKind } from "@k8sd/lib/app-error.ts";
 import type { IDaemonSet, IDeployment } from "kubernetes-models/apps/v1";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { type Observed, type Pod, pods, type Resource } from "../../../core/kube/resources.ts";
+import { explainPull } from "./explain-pull.ts";
 
 export interface WorkloadRef {
   readonly kind: "Deployment" | "DaemonSet";
@@ -68,9 +69,7 @@ function startProblem({ status }: Pod): string | undefined {
   if (scheduled?.status === "False") return `no node can run its Pod: ${scheduled.message ?? ""}`;
   for (const { image, state } of status?.containerStatuses ?? []) {
     const { reason = "", message = "" } = state?.waiting ?? {};
-    if (/^(ErrImagePull|ImagePullBackOff|ErrImageNeverPull)$/.test(reason)) {
-      return `cannot pull ${image}. Let the nodes reach its registry, or import an archive of the image on each node.`;
-    }
+    if (/^(ErrImagePull|ImagePullBackOff|ErrImageNeverPull)$/.test(reason)) return explainPull(image, message);
     if (reason !== "" && reason !== "ContainerCreating" && reason !== "PodInitializing") return `${reason}: ${message}`;
   }
   return undefined;

@@ -25,6 +25,30 @@ describe("rolloutProblem", () => {
   });
 
   test.each([
+    ["toomanyrequests: You have reached your unauthenticated pull rate limit", "a login or a mirror"],
+    ["unexpected status from HEAD request to https://r.example/v2/: 429 Too Many Requests", "a login or a mirror"],
+    ["tls: failed to verify certificate: x509: certificate signed by unknown authority", "system CAs"],
+    ["proxyconnect tcp: dial tcp 192.0.2.1:3128: connect: connection refused", "Check the proxy"],
+    ["dial tcp 192.0.2.1:4290: i/o timeout", "Let the nodes reach its registry"],
+  ])("shows why a pull fails, also during the back-off: %s", async (cause, remedy) => {
+    const image = '"docker.io/x/web:1"';
+    const failed = `failed to pull and unpack image ${image}: failed to resolve reference ${image}: ${cause}`;
+    const problemOf = (pod: object) =>
+      rolloutProblem(fakeKube({ "deployments/web": {}, "pods/web-1": pod }), deployment, signal);
+    const problem = await problemOf(waiting("ErrImagePull", failed));
+    expect(problem).toContain(`cannot pull docker.io/x/web:1: ${cause}. `);
+    expect(problem).toContain(remedy);
+    const backOff = `Back-off pulling image ${image}: ErrImagePull: ${failed}`;
+    expect(await problemOf(waiting("ImagePullBackOff", backOff))).toBe(problem);
+  });
+
+  test("shortens the message of a pull to its end, in one line", async () => {
+    const pod = waiting("ErrImagePull", `${"x".repeat(5000)}\n\u001b403 Forbidden`);
+    const problem = await rolloutProblem(fakeKube({ "deployments/web": {}, "pods/web-1": pod }), deployment, signal);
+    expect(problem).toMatch(/^cannot pull \S+: …x{386} 403 Forbidden\. /);
+  });
+
+  test.each([
     ["it does not exist", {}, "Deployment web does not exist yet"],
     ["it has just been created", { "deployments/web": {} }, "web is starting"],
     [
