@@ -441,4 +441,4 @@ debian:
   securityMirror: http://deb.debian.org/debian-security
   keyring: /usr/share/keyrings/debian-archive-keyring.gpg
   # Only suites named here also get their updates and security updates.
-  stable: [bookworm]
+  stable: [bookworm, trixie]

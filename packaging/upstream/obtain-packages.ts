@@ -1,11 +1,12 @@
 import { join } from "node:path";
 import { cacheDirectory, cacheKey, createCache } from "./cache.ts";
-import { readManifest } from "./manifest.ts";
+import { type DebianArchive, readManifest } from "./manifest.ts";
 import { runCommand } from "./run-command.ts";
 import { createDebian, type Debian, type PackageWish } from "./sources/debian.ts";
 
 interface Place {
   readonly debian: Debian;
+  readonly archive: DebianArchive;
   /** The directory to fill. */
   readonly directory: string;
   /** Where it is afterwards. */
@@ -33,7 +34,7 @@ export async function obtainPackages(
     report(`${name}: getting it from Debian's packages`);
     await using scratch = await cache.scratch();
     const debian = createDebian({ archive: manifest.debian, directory: scratch.path, signal }, { run: runCommand });
-    return { source: "debian", version: await unpack({ debian, directory, root }) };
+    return { source: "debian", version: await unpack({ debian, archive: manifest.debian, directory, root }) };
   });
   return root;
 }

@@ -4,6 +4,7 @@
 #   boot.sh cgroups STATE HOSTNAME INIT         in the new namespaces; joins the host's cgroups
 #   boot.sh inside  STATE HOSTNAME INIT         builds the host's file system and becomes its init
 # STATE holds root/ (the host's disk) and the tab-separated lists `cgroups`, `binds` and `layers`. INIT is systemd or sleep.
+# The optional link STATE/system names the root of another system, whose /usr replaces the machine's.
 set -eu
 stage=$1 state=$2 name=$3 init=$4
 
@@ -31,12 +32,13 @@ mount --make-rprivate /
 mount --bind "$root" "$root"
 cd "$root"
 
+system=$(readlink "$state/system") || system=
 layers=
 while IFS= read -r layer; do layers=$layers$layer:; done <"$state/layers"
 if [ -n "$layers" ]; then
-  mount -t overlay -o "ro,lowerdir=$layers/usr" overlay usr
+  mount -t overlay -o "ro,lowerdir=$layers$system/usr" overlay usr
 else
-  mount --bind /usr usr
+  mount --bind "$system/usr" usr
   mount -o remount,bind,ro usr
 fi
 

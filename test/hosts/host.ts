@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { hostsUnavailable } from "./available.ts";
 import { planCgroups } from "./cgroups.ts";
@@ -21,6 +21,7 @@ import {
   writeRecord,
 } from "./record.ts";
 import { writeSkeleton } from "./skeleton.ts";
+import { obtainSystem, withoutHostLayer } from "./systems.ts";
 import type { Host, HostOptions } from "./types.ts";
 
 /** Creates a host and waits until it has booted: `await using host = await createHost({ name: "n1" })`. */
@@ -35,6 +36,7 @@ export async function createHost(options: HostOptions = {}): Promise<Host> {
       "cannot create a persistent host on a temporary network: create the network with `persistent: true`",
     );
   }
+  const system = await obtainSystem(options.system);
   await sweep();
   const name = options.name ?? "host";
   const persistent = options.persistent ?? false;
@@ -57,13 +59,14 @@ export async function createHost(options: HostOptions = {}): Promise<Host> {
       address: address.ipv4,
       netns: `k8sd-host.${label}`,
       cgroups: planCgroups(label),
-      usrLayers,
+      usrLayers: system === undefined ? usrLayers : withoutHostLayer(usrLayers),
       binds,
       ...(options.memoryMaxBytes === undefined ? {} : { memoryMaxBytes: options.memoryMaxBytes }),
     };
     writeRecord(dir, record);
     const addresses = [address.ipv4, ...(address.ipv6 === undefined ? [] : [address.ipv6])];
-    await writeSkeleton(join(dir, "root"), { name, addresses, systemd: record.systemd });
+    await writeSkeleton(join(dir, "root"), { name, addresses, systemd: record.systemd, system });
+    if (system !== undefined) symlinkSync(system, join(dir, "system"));
     const host = await openHost(dir, record, network, options.keep);
     await bootHost(dir, record, network, options.signal);
     return host;

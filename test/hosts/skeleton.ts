@@ -1,5 +1,14 @@
 import { randomBytes } from "node:crypto";
-import { copyFileSync, existsSync, lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { exec } from "./exec.ts";
 
@@ -7,6 +16,8 @@ export interface SkeletonOptions {
   readonly name: string;
   readonly addresses: readonly string[];
   readonly systemd: boolean;
+  /** Root directory of the host's system; undefined for the machine's. */
+  readonly system: string | undefined;
 }
 
 /** Units that would change the machine's devices, clock or kernel, or that need a user. */
@@ -35,7 +46,7 @@ const maskedUnits = [
   "getty.target",
 ];
 
-/** Creates the disk of a new host, without /usr, which comes from the machine. */
+/** Creates the disk of a new host, without /usr, which is mounted at the boot. */
 export async function writeSkeleton(root: string, options: SkeletonOptions): Promise<void> {
   for (const dir of [
     "etc/systemd/system",
@@ -53,14 +64,22 @@ export async function writeSkeleton(root: string, options: SkeletonOptions): Pro
   for (const dir of ["tmp", "var/tmp"]) mkdirSync(join(root, dir), { recursive: true, mode: 0o1777 });
   symlinkSync("/run", join(root, "var/run"));
   for (const link of ["bin", "sbin", "lib", "lib32", "lib64", "libx32"]) {
-    if (lstatSync(`/${link}`, { throwIfNoEntry: false })?.isSymbolicLink())
+    if (lstatSync(join(options.system ?? "/", link), { throwIfNoEntry: false })?.isSymbolicLink())
       symlinkSync(`usr/${link}`, join(root, link));
   }
-  await writeEtc(join(root, "etc"), options);
+  const etc = join(root, "etc");
+  await (options.system === undefined ? copyMachineEtc(etc) : copySystemEtc(options.system, etc));
+  writeIdentity(etc, options);
   if (options.systemd) writeSystemdSettings(join(root, "etc/systemd"));
 }
 
-async function writeEtc(etc: string, { name, addresses }: SkeletonOptions): Promise<void> {
+/** Without the services and timers that its packages have enabled, as on other hosts. */
+async function copySystemEtc(system: string, etc: string): Promise<void> {
+  const names = readdirSync(join(system, "etc")).filter((name) => name !== "systemd");
+  await exec("cp", ["-a", ...names.map((name) => join(system, "etc", name)), etc]);
+}
+
+async function copyMachineEtc(etc: string): Promise<void> {
   symlinkSync("../usr/lib/os-release", join(etc, "os-release"));
   const copied = [
     "ld.so.cache",
@@ -81,6 +100,9 @@ async function writeEtc(etc: string, { name, addresses }: SkeletonOptions): Prom
   writeFileSync(join(etc, "passwd"), systemEntries("/etc/passwd"));
   writeFileSync(join(etc, "group"), systemEntries("/etc/group"));
   writeFileSync(join(etc, "shadow"), "root:*:19000::::::\n", { mode: 0o640 });
+}
+
+function writeIdentity(etc: string, { name, addresses }: SkeletonOptions): void {
   writeFileSync(join(etc, "hostname"), `${name}\n`);
   const hosts = [
     "127.0.0.1 localhost",

@@ -4,6 +4,7 @@ import type { PartitionKind } from "./fault.ts";
 import type { Keep } from "./keep.ts";
 import type { Network } from "./network.ts";
 import type { Bind } from "./record.ts";
+import type { SystemName } from "./systems.ts";
 
 export interface HostOptions {
   /** Its host name. Default: host. */
@@ -14,7 +15,9 @@ export interface HostOptions {
   readonly address?: string;
   /** False: only namespaces and `sleep`, for tests with many hosts and no services. */
   readonly systemd?: boolean;
-  /** Overlays over the machine's /usr, the topmost first. */
+  /** The source of its /usr and /etc. Default: K8SD_SYSTEM, or the machine. */
+  readonly system?: SystemName;
+  /** Overlays over /usr, the topmost first. */
   readonly usrLayers?: readonly string[];
   readonly binds?: readonly Bind[];
   readonly memoryMaxBytes?: number;

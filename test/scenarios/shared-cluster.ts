@@ -51,7 +51,12 @@ export async function startSharedCluster(stack: AsyncDisposableStack): Promise<v
   await bootstrap(founder, config);
   await joins(worker, "w1", await joinToken(founder, "--worker"));
   for (const host of [founder, worker]) await becomesReady(host);
-  running = { founder, worker, client };
+  shareCluster({ founder, worker, client });
+}
+
+/** Lets a scenario run the tests of `*.shared.ts` files that it imports on its own cluster. */
+export function shareCluster(cluster: SharedCluster): void {
+  running = cluster;
 }
 
 /** For tests in `*.shared.ts` files. They may add objects, and must leave the nodes, the features and other objects working. */

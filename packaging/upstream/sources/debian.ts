@@ -152,12 +152,14 @@ export function sourcesFile(suite: string, archive: DebianArchive): string {
   return `${stanza(archive.mirror, `${suite} ${suite}-updates`)}\n${stanza(archive.securityMirror, `${suite}-security`)}`;
 }
 
-/**
- * Keeps the machine's settings for reaching servers, such as proxies, and for the age of a mirror, but not its hooks, lists and
- * packages.
- */
+/** The lines of `apt-config dump` for reaching servers, such as proxies, and for the age of a mirror. */
+export function aptServerSettings(machine: string): readonly string[] {
+  return machine.split("\n").filter((line) => /^Acquire::(https?(::|\s)|Check-(Valid-Until|Date)\s)/i.test(line));
+}
+
+/** Keeps the machine's settings for servers, but not its hooks, lists and packages. */
 export function aptConfiguration(home: string, machine: string): string {
-  const kept = machine.split("\n").filter((line) => /^Acquire::(https?(::|\s)|Check-(Valid-Until|Date)\s)/i.test(line));
+  const kept = aptServerSettings(machine);
   const own: Record<string, string> = {
     "Dir::Etc::main": "/dev/null",
     "Dir::Etc::parts": "/dev/null",
