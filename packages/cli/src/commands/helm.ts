@@ -16,7 +16,8 @@ export function helmCommand(deps: CliDeps): Command {
     const { findProgram } = await import("../terminal/exec-program.ts");
     const file = findProgram(deps, "helm");
     if (file === undefined) throw new CliError(`Error: helm binary not found. ${install}\n`);
-    deps.exec(file, [file, ...args], { ...deps.env, ...env });
+    const { bypassProxy } = await import("../session/bypass-proxy.ts");
+    deps.exec(file, [file, ...args], { ...deps.env, ...env, ...bypassProxy(deps) });
   });
 }
 

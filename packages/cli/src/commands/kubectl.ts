@@ -10,7 +10,8 @@ export function kubectlCommand(deps: CliDeps): Command {
       if (!isRoot) (await import("../session/own-kubeconfig.ts")).requireOwnKubeconfig(deps, args);
       const env = isRoot ? { KUBECONFIG: deps.env.KUBECONFIG ?? (await nodeKubeconfig(deps)) } : {};
       const { execProgram } = await import("../terminal/exec-program.ts");
-      execProgram(deps, "kubectl", args, { ...env, EDITOR: deps.env.EDITOR ?? "nano" });
+      const { bypassProxy } = await import("../session/bypass-proxy.ts");
+      execProgram(deps, "kubectl", args, { ...env, ...bypassProxy(deps), EDITOR: deps.env.EDITOR ?? "nano" });
     },
   );
 }

@@ -82,6 +82,13 @@ describe.concurrent.each(["kubectl", "helm"])("k8s %s without root", (program) =
     expect(await run(host, ["get"])).toEqual({ code: 0, stdout: "\ned\nget\n", stderr: "" });
   });
 
+  test("adds the machine's addresses to the exceptions of a proxy", async () => {
+    await using host = await aHost(["admin.conf"]);
+    await writeFile(join(host.directory, "bin/kubectl"), '#!/bin/sh\necho "$NO_PROXY"\n');
+    const env = { KUBECONFIG: "/a", https_proxy: "http://proxy.example:3128", NO_PROXY: "", no_proxy: "a.example" };
+    expect((await run(host, [], env)).stdout).toMatch(/^a\.example,.*127\.0\.0\.1/);
+  });
+
   test("accepts KUBECONFIG and --kubeconfig", async () => {
     await using host = await aHost(["admin.conf"]);
     expect((await run(host, [], { KUBECONFIG: "/a:/b" })).stdout).toBe("/a:/b\ned\n");

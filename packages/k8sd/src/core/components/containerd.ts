@@ -33,7 +33,8 @@ function render(node: NodeSpec) {
     includes: [containerd.confD],
   });
   return {
-    service,
+    // For registries inside the cluster.
+    service: { ...service, noProxy: [...node.addresses, ...node.network.podCidrs, ...node.network.serviceCidrs] },
     directories: [
       { path: containerd.configDir, mode: 0o700 },
       { path: containerd.confD, mode: 0o700 },

@@ -65,12 +65,7 @@ export function withManualArgs(render: ComponentSpec["render"]): ComponentSpec["
       // kube-apiserver keeps reloading its keys when the user edits the path of their file.
       const { [encryptionArgument]: _path, ...others } = manual;
       const args = { ...node.extraArgs[service.name], ...others };
-      try {
-        return render({ ...node, extraArgs: { ...node.extraArgs, [service.name]: args } }).service;
-      } catch {
-        // The service itself reports an invalid argument, which must not block all other changes on the node.
-        return service;
-      }
+      return render({ ...node, extraArgs: { ...node.extraArgs, [service.name]: args } }).service;
     };
     return { service: { ...service, fitTo }, directories };
   };

@@ -1,8 +1,10 @@
+import { join } from "node:path";
 import { enabledComponents } from "../components/all-components.ts";
 import type { ComponentSpec, NodeSpec } from "../components/component.ts";
 import type { Edit } from "../host/services/manual-edits.ts";
 import type { ServiceFiles } from "../host/services/service-files.ts";
 import { accessId, accessPaths } from "./datastore-access.ts";
+import type { Notice } from "./notices.ts";
 import { type LocalNode, serviceStages } from "./record.ts";
 
 /** What happens to one service of a node so that it runs as it shall. */
@@ -54,15 +56,24 @@ export async function findServiceChanges(
   return [...changes.flat(), ...over.map((service): ServiceChange => ({ service, action: "stop", files: [] }))];
 }
 
-/** What somebody changed by hand in the files of the node's services, as a person reads it. */
-export async function findEdits(node: LocalNode, files: Pick<ServiceFiles, "preview">): Promise<readonly string[]> {
+/** Describes what somebody changed by hand in the files of the node's services; undefined when nothing was changed. */
+export async function findEdits(node: LocalNode, files: Pick<ServiceFiles, "preview">): Promise<Notice | undefined> {
   const found = await Promise.all(
-    runningComponents(node).map(async ({ name, render }) => {
-      const { edits } = await files.preview(render(node.spec).service, "keep");
-      return edits.map((edit) => describeEdit(name, edit));
-    }),
+    runningComponents(node).map(async ({ name, render }) => ({
+      name,
+      ...(await files.preview(render(node.spec).service, "keep")),
+    })),
   );
-  return found.flat();
+  const edits = found.flatMap(({ name, edits }) => edits.map((edit) => describeEdit(name, edit)));
+  const kept = edits.length === 0 ? [] : [`changed by hand and kept: ${edits.join(", ")}`];
+  const ignored = found.flatMap(({ name, invalid }) =>
+    invalid === undefined
+      ? []
+      : `k8sd does not fit its settings to any argument that you wrote into ${join(node.spec.paths.args, name)}, until you correct this one: ${invalid}`,
+  );
+  const message = [...ignored, ...kept].join("; ");
+  if (message === "") return undefined;
+  return { reason: ignored.length > 0 ? "InvalidByHand" : "ChangedByHand", message, harmless: true };
 }
 
 function describeEdit(service: string, { name, theirs }: Edit): string {

@@ -7,7 +7,7 @@ import { issuerArgument } from "../../core/components/authentication.ts";
 import type { NodeSpec, OidcSpec } from "../../core/components/component.ts";
 import { probe } from "../../core/components/probe.ts";
 import { listArgs } from "../../core/host/services/args-file.ts";
-import { parseEnv } from "../../core/host/services/env-file.ts";
+import { proxiedSchemes } from "../../core/host/services/proxy.ts";
 import { expandArgument } from "../../core/host/services/read-args.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
@@ -43,7 +43,7 @@ export async function findOidcFault(node: Checked, signal: AbortSignal): Promise
     return `The oidc keys have no effect on ${name}, because kube-apiserver has your own ${theirs}. Remove that argument.`;
   }
   // k8sd would take another way to the provider than kube-apiserver.
-  if (await usesProxy(paths.args)) return undefined;
+  if ((await proxiedSchemes(paths.args, "kube-apiserver")).includes("https")) return undefined;
   const fault = await askProvider(oidc, signal);
   return fault && `OIDC does not work on ${name}: ${fault} kube-apiserver keeps its previous provider meanwhile.`;
 }
@@ -57,11 +57,6 @@ async function findOverridingArgument({ oidc, paths }: Checked): Promise<string 
       (key === issuerArgument && value === oidc?.issuer) ||
       (key === "--authentication-config" && expandArgument(paths, value) !== paths.authenticationConfig),
   )?.key;
-}
-
-async function usesProxy(args: string): Promise<boolean> {
-  const texts = await Promise.all(["snap-env", "kube-apiserver-env"].map((file) => readEditedText(join(args, file))));
-  return [...parseEnv(texts.join("\n")).keys()].some((variable) => variable.toLowerCase() === "https_proxy");
 }
 
 /** Reads the discovery document, as kube-apiserver does. @returns the fault and its remedy */

@@ -1,25 +1,36 @@
 import { isDeepStrictEqual } from "node:util";
+import { errorText } from "@k8sd/lib/app-error.ts";
 import { listArgs } from "./args-file.ts";
 import { isOurs, type Settings, type Written, without } from "./manual-edits.ts";
 import type { Edits, ServiceFilesSpec } from "./service-files.ts";
 
-/** Fits the settings to the arguments that the user has written into the file. @returns `spec` itself if they fit already */
+/**
+ * Fits the settings to the arguments that the user has written into the file.
+ * @returns `spec` itself if they fit already, or with the reason if an argument is invalid
+ */
 export function fitToManualArgs(
   spec: ServiceFilesSpec,
   argsText: string,
   written: Written,
   how: Edits,
-): ServiceFilesSpec {
-  if (spec.fitTo === undefined) return spec;
+): { readonly spec: ServiceFilesSpec; readonly invalid?: string } {
+  if (spec.fitTo === undefined) return { spec };
   const stays = (flag: string): boolean => how === "keep" || !(flag in spec.args || flag in written);
   const manual = manualArgs(argsText, spec.args, written, stays);
   const flags = Object.keys(manual);
-  if (flags.length === 0) return spec;
-  const { args, files } = spec.fitTo(manual);
+  if (flags.length === 0) return { spec };
+  let fitted: Pick<ServiceFilesSpec, "args" | "files">;
+  try {
+    fitted = spec.fitTo(manual);
+  } catch (error) {
+    // An invalid argument must not block all other changes on the node.
+    return { spec, invalid: errorText(error) };
+  }
+  const { args, files } = fitted;
   // The user's values must not be recorded as k8sd's, which would remove them in the next pass.
   const replaced = Object.entries(spec.args).filter(([flag]) => flags.includes(flag));
   const next = { ...spec, args: { ...without(args, flags), ...Object.fromEntries(replaced) }, files };
-  return isDeepStrictEqual(next, spec) ? spec : next;
+  return { spec: isDeepStrictEqual(next, spec) ? spec : next };
 }
 
 /**

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { AppError, isMissingFile } from "@k8sd/lib/app-error.ts";
 import { exists, namesIn, readEditedText, readTextIfThere, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
-import { removeFile, type TextFileSpec, writeFileAtomic } from "@k8sd/lib/write-file.ts";
+import { removeFile, type TextFileSpec, writeFileAtomic, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
 import type { Paths } from "../paths.ts";
 import { parseArgs, repeatedArgs, updateArgs, validateArgs } from "./args-file.ts";
@@ -13,6 +13,7 @@ import { parseEnv, updateEnv, validateEnv } from "./env-file.ts";
 import { contentOfFile, formsOfFile, hasSameContent } from "./file-content.ts";
 import { fitToManualArgs } from "./manual-args.ts";
 import { type Edit, eitherOf, keepEdits, replaceEdits, type Settings, type Written, without } from "./manual-edits.ts";
+import { proxiedSchemes } from "./proxy.ts";
 
 /** The files that a service reads when it starts. */
 export interface ServiceFilesSpec {
@@ -37,7 +38,12 @@ export interface ServiceFilesSpec {
   readonly restartMarks?: readonly string[];
   /** Flags that only count at the first start. Once written, they are not changed. */
   readonly settledArgs?: readonly string[];
-  /** Returns the `args` and `files` that fit arguments which the user has written into the argument file. */
+  /** Addresses and ranges that `run-service` adds to `NO_PROXY`. A change takes effect at the next start, and causes none. */
+  readonly noProxy?: readonly string[];
+  /**
+   * Returns the `args` and `files` that fit arguments which the user has written into the argument file.
+   * @throws when one of them is invalid
+   */
   readonly fitTo?: (manual: Settings) => Pick<ServiceFilesSpec, "args" | "files">;
 }
 
@@ -97,6 +103,8 @@ export interface ServiceFilesChange {
   readonly edits: readonly Edit[];
   /** Set when the files change only because the user has edited the arguments. */
   readonly followsEdit?: true;
+  /** Why k8sd's settings do not follow the user's arguments. */
+  readonly invalid?: string;
 }
 
 /** Contents by path; null for a missing file. */
@@ -124,6 +132,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
   const argsPath = (name: string): string => join(paths.args, checkedServiceName(name));
   const envPath = (name: string): string => join(paths.args, `${checkedServiceName(name)}-env`);
   const appliedPath = (name: string): string => join(paths.appliedArgs, `${checkedServiceName(name)}.json`);
+  const noProxyPath = (name: string): string => join(paths.appliedArgs, `${checkedServiceName(name)}.no-proxy`);
   const startedPath = (name: string): string => join(paths.startedArgs, checkedServiceName(name));
 
   async function readApplied(name: string): Promise<Applied> {
@@ -133,6 +142,14 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
 
   const writeApplied = (name: string, applied: Applied): Promise<void> =>
     writeFileAtomic({ path: appliedPath(name), content: JSON.stringify(storedForm(applied)), mode: 0o600 });
+
+  async function writeNoProxy({ name, noProxy }: ServiceFilesSpec, withOthers: boolean): Promise<void> {
+    if (noProxy === undefined) return;
+    // An upgrade alone adds no file to a node without a proxy.
+    if (!withOthers && !(await exists(noProxyPath(name))) && (await proxiedSchemes(paths.args, name)).length === 0)
+      return;
+    await writeFileIfChanged({ path: noProxyPath(name), content: `${noProxy.join(",")}\n`, mode: 0o600 });
+  }
 
   /**
    * Returns the digests that earlier versions did not record. They wrote the record last, so the user has changed every file that is
@@ -173,7 +190,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       readEditedText(argsPath(given.name)),
       readEditedText(envPath(given.name)),
     ]);
-    const spec = fitToManualArgs(given, argsText ?? "", applied.args, how);
+    const { spec, invalid } = fitToManualArgs(given, argsText ?? "", applied.args, how);
     const present = parseArgs(argsText ?? "");
     const presentEnv = parseEnv(envText ?? "");
     // A settled flag keeps its value and does not count as the user's change.
@@ -221,7 +238,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       files,
       ...(spec !== given && { unfitted: digestOfSettings(given) }),
     };
-    return { applied, next, changes, edits };
+    return { applied, next, changes, edits, invalid };
   }
 
   /** True when k8sd's own settings are the same as at the last `apply`. */
@@ -232,9 +249,14 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
 
   return {
     preview: async (spec, how) => {
-      const { applied, changes, edits } = await plan(spec, how);
+      const { applied, changes, edits, invalid } = await plan(spec, how);
       const followsEdit = changes.length > 0 && spec.fitTo !== undefined && (await isApplied(spec, applied));
-      return { paths: changes.map(({ path }) => path), edits, ...(followsEdit && { followsEdit }) };
+      return {
+        paths: changes.map(({ path }) => path),
+        edits,
+        ...(followsEdit && { followsEdit }),
+        ...(invalid && { invalid }),
+      };
     },
 
     apply: async (spec, how) => {
@@ -250,6 +272,7 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       }
       for (const file of changes) await writeFileAtomic(file);
       if (changes.length > 0 || !isDeepStrictEqual(applied, next)) await writeApplied(spec.name, next);
+      await writeNoProxy(spec, changes.length > 0);
       return changes.length > 0 ? "changed" : "unchanged";
     },
 
@@ -315,7 +338,8 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
         const text = await readTextIfThere(path);
         if (text !== undefined && isRecorded(path, text, digests ?? [])) await removeFile(path);
       }
-      for (const path of [argsPath(name), envPath(name), appliedPath(name), startedPath(name)]) await removeFile(path);
+      for (const path of [argsPath(name), envPath(name), appliedPath(name), noProxyPath(name), startedPath(name)])
+        await removeFile(path);
     },
   };
 }

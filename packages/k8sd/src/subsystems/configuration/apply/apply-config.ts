@@ -167,13 +167,7 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
 
   async function tellEdits(node: LocalNode): Promise<void> {
     const edits = await findEdits(node, services.files);
-    const notice: Notice | undefined =
-      broken !== undefined
-        ? { reason: "BrokenByHand", message: broken }
-        : edits.length > 0
-          ? { reason: "ChangedByHand", message: `changed by hand and kept: ${edits.join(", ")}`, harmless: true }
-          : undefined;
-    notices.set("SettingsUnchanged", notice);
+    notices.set("SettingsUnchanged", broken === undefined ? edits : { reason: "BrokenByHand", message: broken });
   }
 
   /** Right after a restore, the known configuration is that of the replaced data, and may not decrypt the restored Secrets. */

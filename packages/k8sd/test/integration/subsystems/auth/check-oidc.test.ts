@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { makeTestPki } from "../../../../../datastore/test/support/certificates.ts";
 import type { OidcSpec } from "../../../../src/core/components/component.ts";
 import { applyDefaults } from "../../../../src/core/config/defaults.ts";
@@ -38,6 +38,7 @@ beforeAll(async () => {
   await mkdir(node.spec().paths.args, { recursive: true });
 });
 beforeEach(async () => {
+  for (const name of ["HTTPS_PROXY", "https_proxy"]) vi.stubEnv(name, "");
   await writeArgs("kube-apiserver", `--authentication-config=${node.spec().paths.authenticationConfig}\n`);
   await writeArgs("kube-apiserver-env", "");
 });
@@ -82,6 +83,11 @@ describe("findOidcFault", () => {
 
   test("does not judge a provider that kube-apiserver reaches through a proxy", async () => {
     await writeArgs("kube-apiserver-env", "HTTPS_PROXY=http://proxy.example:3128\n");
+    expect(await faultWith({ ca: "" })).toBeUndefined();
+  });
+
+  test("does not judge a provider on a machine whose service manager sets a proxy", async () => {
+    vi.stubEnv("https_proxy", "http://proxy.example:3128");
     expect(await faultWith({ ca: "" })).toBeUndefined();
   });
 });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { execa } from "execa";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { parseArgs, updateArgs } from "../../../../../src/core/host/services/args-file.ts";
 import { createServiceFiles } from "../../../../../src/core/host/services/service-files.ts";
@@ -200,6 +200,58 @@ describe("run-service", () => {
     const env = { SNAP: snap, SNAP_COMMON: common };
     const { stdout } = await execa(runService, ["kube-apiserver", join(snap, "bin/svc")], { env });
     expect(JSON.parse(stdout).args).toEqual(args);
+  });
+
+  describe("behind a proxy", () => {
+    const proxy = "http://proxy.example:3128";
+    async function exceptionsOf(name: string, given: Readonly<Record<string, string>>) {
+      const env = { SNAP: snap, SNAP_COMMON: common, ...given };
+      const { stdout } = await execa(runService, [name, join(snap, "bin/svc")], { env, extendEnv: false });
+      const { NO_PROXY: upper, no_proxy: lower } = JSON.parse(stdout).env as Record<string, string | undefined>;
+      expect(lower).toBe(upper);
+      return upper;
+    }
+
+    test.each(["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"])(
+      "adds all addresses and the names of Services to the user's exceptions: %s",
+      async (variable) => {
+        const all = "a.example,0.0.0.0/0,::/0,.svc,.cluster.local";
+        expect(await exceptionsOf("kubelet", { [variable]: proxy, no_proxy: "a.example" })).toBe(all);
+        await writeFile(join(common, "args/snap-env"), `${variable}=${proxy}\nNO_PROXY=a.example\n`);
+        expect(await exceptionsOf("kube-proxy", {})).toBe(all);
+      },
+    );
+
+    test("adds the names of an external etcd", async () => {
+      await writeFile(join(common, "args/kube-apiserver"), "--etcd-servers=https://a.example:2379/,http://b:2379\n");
+      expect(await exceptionsOf("kube-apiserver", { HTTPS_PROXY: proxy })).toContain(",a.example:2379,b:2379,");
+    });
+
+    test("adds only the cluster's ranges for containerd, which an upgrade records only with a proxy", async () => {
+      for (const name of ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"]) vi.stubEnv(name, "");
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const [args, appliedArgs] = [join(common, "args"), join(common, "lock/applied-args")];
+      const files = createServiceFiles({ args, appliedArgs, startedArgs: join(common, "lock/started-args") });
+      const earlier = { name: "containerd", args: {}, env: {}, files: [] };
+      const spec = { ...earlier, noProxy: ["10.1.0.0/16", "10.152.183.0/24"] };
+      await files.apply(earlier, "keep");
+      expect(await files.apply(spec, "keep")).toBe("unchanged");
+      expect(await readdir(appliedArgs)).toEqual(["containerd.json"]);
+      expect((await files.preview(spec, "keep")).paths).toEqual([]);
+      expect(await exceptionsOf("containerd", { HTTPS_PROXY: proxy })).toBe(".svc,.cluster.local");
+
+      await writeFile(join(args, "containerd-env"), `HTTPS_PROXY=${proxy}\n`);
+      expect(await files.apply(spec, "keep")).toBe("unchanged");
+      expect(await exceptionsOf("containerd", {})).toBe("10.1.0.0/16,10.152.183.0/24,.svc,.cluster.local");
+      await files.remove("containerd");
+      expect(await readdir(appliedArgs)).toEqual([]);
+    });
+
+    test("adds nothing without a proxy, for k8sd, or against the user's wish", async () => {
+      expect(await exceptionsOf("kubelet", { HTTPS_PROXY: "" })).toBeUndefined();
+      expect(await exceptionsOf("k8sd", { HTTPS_PROXY: proxy })).toBeUndefined();
+      expect(await exceptionsOf("kubelet", { HTTPS_PROXY: proxy, K8SD_KEEP_NO_PROXY: "1" })).toBeUndefined();
+    });
   });
 
   test("allows core dumps only for containers, and where the administrator asks for them", async () => {

@@ -238,6 +238,22 @@ describe("a configuration change", () => {
     expect(worker.notices.all()).toMatchObject([{ reason: "ChangedByHand" }]);
   });
 
+  test("that is invalid is reported until it is corrected", async () => {
+    await using worker = await aWorker();
+    await worker.started("kubelet");
+    const path = join(worker.host.paths.args, "kubelet");
+    const text = await readFile(path, "utf8");
+    await writeFile(path, `${text}--node-labels=kubernetes.io/mine=1\n`);
+    await worker.settle();
+    const message = expect.stringMatching(/any argument that you wrote into .*kubelet, .* kubernetes.io\/mine/);
+    expect(worker.notices.all()).toMatchObject([{ reason: "InvalidByHand", message }]);
+    await writeFile(path, text);
+    // Without a new configuration, the next look at the files is 20 seconds later.
+    worker.configure({});
+    await worker.settle();
+    expect(worker.notices.all()).toEqual([]);
+  });
+
   test("that withdraws a setting of k8sd does not count against the configuration when it fails", async () => {
     await using worker = await aWorker();
     await worker.started("kubelet");
