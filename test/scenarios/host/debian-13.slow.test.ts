@@ -71,6 +71,8 @@ describe.skipIf(reason !== undefined)("two machines with Debian 13", () => {
   });
 
   test("are uninstalled without a trace", async () => {
+    // The test of policies wrote it.
+    await sharedCluster().founder.run("rm", "-f", "/root/policy.yaml");
     for (const { machine, before } of machines.toReversed()) await uninstallsWithoutTrace(machine, before);
   });
 });
