@@ -10,12 +10,17 @@ export interface NameServer {
 }
 
 export interface NameServers {
-  /** Name servers for Pods. */
+  /** Name servers that Pods of their IP family reach. */
   readonly usable: readonly NameServer[];
   /** Name servers of the machine that Pods cannot reach: local stubs, and link-local ones. */
   readonly unusable: readonly NameServer[];
   /** The `search` and `options` lines. */
   readonly settings: readonly string[];
+}
+
+export interface ChosenServers extends NameServers {
+  /** Name servers of an IP family that Pods do not have. */
+  readonly otherFamily: readonly NameServer[];
 }
 
 /** The resolver's own file, and the files in which programs with a local stub keep the real name servers. */
@@ -45,24 +50,40 @@ export async function findNameServers(root: string): Promise<NameServers> {
     ? chosen.settings
     : (found.find((each) => each.settings.length)?.settings ?? []);
   return {
-    usable: distinct(chosen?.usable ?? []).slice(0, maxServers),
+    usable: distinct(chosen?.usable ?? []),
     unusable: found.flatMap(({ unusable }) => unusable),
     settings,
   };
 }
 
-/** Adds the cluster's name servers for a machine that has none for Pods. Entries may be files or have a port. */
-export function withUpstream(found: NameServers, upstream: readonly string[]): NameServers {
-  if (found.usable.length > 0) return found;
-  const usable = upstream.flatMap((text) => {
+/**
+ * Chooses the name servers that Pods with these ranges reach.
+ * @param podCidrs empty while they are unknown
+ * @param upstream the cluster's name servers, for a machine that has none for Pods. Entries may be files or have a port.
+ */
+export function forPods(
+  found: NameServers,
+  podCidrs: readonly string[],
+  upstream: readonly string[] = [],
+): ChosenServers {
+  const fits = ({ address }: NameServer): boolean =>
+    podCidrs.length === 0 || podCidrs.some((cidr) => cidr.includes(":") === address.includes(":"));
+  const configured = upstream.flatMap((text) => {
     const { host, port } = splitHostPort(text) ?? { host: text, port: 53 };
     return port === 53 && isUsable(host) ? [{ address: host, file: "dns.upstream-nameservers" }] : [];
   });
-  return { ...found, usable: usable.slice(0, maxServers) };
+  const candidates = found.usable.some(fits) ? found.usable : [...found.usable, ...configured];
+  return {
+    ...found,
+    usable: candidates.filter(fits).slice(0, maxServers),
+    otherFamily: candidates.filter((server) => !fits(server)).slice(0, maxServers),
+  };
 }
 
-export function renderResolvConf({ usable, settings }: NameServers): string {
-  const lines = [...settings, ...usable.map(({ address }) => `nameserver ${address}`)];
+export function renderResolvConf({ usable, otherFamily, settings }: ChosenServers): string {
+  // Pods on the host's network get this file too, and reach both families.
+  const servers = usable.length > 0 ? usable : otherFamily;
+  const lines = [...settings, ...servers.map(({ address }) => `nameserver ${address}`)];
   // containerd gives a Pod the machine's own file instead of an empty one. This line sets a default.
   return `${(lines.length === 0 ? ["options ndots:1"] : lines).join("\n")}\n`;
 }
@@ -85,7 +106,7 @@ const maxForwards = 15;
  * @param upstream the cluster's setting, in which `/etc/resolv.conf` stands for the machine's name servers
  * @param own address of CoreDNS, which must not ask itself
  */
-export function renderForward({ usable }: NameServers, upstream: readonly string[], own: string | undefined): string {
+export function renderForward({ usable }: ChosenServers, upstream: readonly string[], own: string | undefined): string {
   const machine = usable.map(({ address }) => address);
   const named = upstream.length === 0 ? machine : upstream.flatMap((text) => (text === ofMachine ? machine : text));
   const others = named.filter((server) => server !== own && isUpstream(server) && !isLoopback(server));
@@ -95,10 +116,12 @@ export function renderForward({ usable }: NameServers, upstream: readonly string
 }
 
 /** Says that Pods have no name server although the machine has one, and which key sets one. */
-export function missingNameServers({ usable, unusable }: NameServers): string | undefined {
-  const [first] = unusable;
+export function missingNameServers({ usable, unusable, otherFamily }: ChosenServers): string | undefined {
+  const first = otherFamily[0] ?? unusable[0];
   if (usable.length > 0 || first === undefined) return undefined;
-  return `Pods get no name server: ${first.file} names ${first.address}, which only this machine reaches. Set one with 'k8s set dns.upstream-nameservers=ADDRESS'`;
+  const family = first.address.includes(":") ? "IPv6" : "IPv4";
+  const why = otherFamily.length > 0 ? `but Pods have no ${family} address` : "which only this machine reaches";
+  return `Pods get no name server: ${first.file} names ${first.address}, ${why}. Set one with 'k8s set dns.upstream-nameservers=ADDRESS'`;
 }
 
 /** A repeated server would take the place of another server. */

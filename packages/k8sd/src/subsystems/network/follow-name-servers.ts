@@ -3,10 +3,10 @@ import { ensureDirectory, writeFileIfChanged } from "@k8sd/lib/write-file.ts";
 import type { Host } from "../../core/host/host.ts";
 import {
   findNameServers,
+  forPods,
   missingNameServers,
   renderForward,
   renderResolvConf,
-  withUpstream,
 } from "../../core/host/name-servers.ts";
 import type { KnownConfig } from "../../core/node/cluster-config.ts";
 import type { Notices } from "../../core/node/notices.ts";
@@ -33,18 +33,17 @@ export function followNameServers({ host, notices, identity, config }: NameServe
       const known = config.current()?.config ?? node?.config;
       const upstream = known?.dns["upstream-nameservers"] ?? [];
       const machine = await findNameServers(host.paths.root);
-      const found = withUpstream(machine, upstream);
+      const podCidrs = node?.spec.network.podCidrs ?? [];
+      const found = forPods(machine, podCidrs, upstream);
       await writeFileIfChanged({ path: host.paths.resolvConf, content: renderResolvConf(found), mode: 0o644 });
-      const forward = renderForward(machine, upstream, known?.kubelet["cluster-dns"]);
+      const forward = renderForward(forPods(machine, podCidrs), upstream, known?.kubelet["cluster-dns"]);
       await ensureDirectory(dirname(host.paths.dnsForward), 0o755);
       await writeFileIfChanged({ path: host.paths.dnsForward, content: forward, mode: 0o644 });
       // This argument of the user names another file.
       const isOurs = node?.spec.extraArgs.kubelet?.["--resolv-conf"] === undefined;
       const message = node !== undefined && isOurs ? missingNameServers(found) : undefined;
-      notices.set(
-        "PodsHaveNameServers",
-        message === undefined ? undefined : { reason: "OnlyLocal", message, harmless: true },
-      );
+      const reason = found.otherFamily.length > 0 ? "OtherFamily" : "OnlyLocal";
+      notices.set("PodsHaveNameServers", message === undefined ? undefined : { reason, message, harmless: true });
       return periodMs;
     },
   };

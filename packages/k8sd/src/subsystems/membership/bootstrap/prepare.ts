@@ -15,7 +15,7 @@ import { validate } from "../../../core/config/validate.ts";
 import { isPostgresUrl, withoutPassword } from "../../../core/datastore/external/postgres-url.ts";
 import type { FirewallBackend } from "../../../core/host/firewall-backend.ts";
 import type { MachineNetwork } from "../../../core/host/machine-network.ts";
-import { missingNameServers, withUpstream } from "../../../core/host/name-servers.ts";
+import { forPods, missingNameServers } from "../../../core/host/name-servers.ts";
 import { checkNodePki, separateSigner } from "../../../core/node/pki.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
 import {
@@ -95,7 +95,7 @@ export function prepareBootstrap(
   );
   checkNodePki(input, secret, new Date(deps.now));
   for (const component of enabledComponents(input.spec)) component.render(input.spec);
-  const unresolved = missingNameServers(withUpstream(network.nameServers, config.dns["upstream-nameservers"]));
+  const unresolved = missingNameServers(forPods(network.nameServers, podCidrs, config.dns["upstream-nameservers"]));
   const notes = [
     ...choiceNotes(order.address, address.ip, interfaces),
     ...free.notes,

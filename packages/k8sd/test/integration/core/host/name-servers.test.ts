@@ -4,10 +4,10 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import {
   findNameServers,
+  forPods,
   missingNameServers,
   renderForward,
   renderResolvConf,
-  withUpstream,
 } from "../../../../src/core/host/name-servers.ts";
 
 let root: string;
@@ -16,12 +16,15 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-async function found(files: Readonly<Record<string, string>>) {
+const v4 = "10.1.0.0/16";
+const v6 = "fd01::/48";
+
+async function found(files: Readonly<Record<string, string>>, podCidrs = [v4, v6], upstream: string[] = []) {
   for (const [path, content] of Object.entries(files)) {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await writeFile(join(root, path), content);
   }
-  return findNameServers(root);
+  return forPods(await findNameServers(root), podCidrs, upstream);
 }
 
 const stub = "nameserver 127.0.0.53\noptions edns0 trust-ad\nsearch example.lan\n";
@@ -77,11 +80,30 @@ describe("the name servers for Pods", () => {
 
   test("come from the cluster's configuration when the machine has none for them", async () => {
     const upstream = ["/etc/resolv.conf", "10.0.0.9:5353", "[2001:db8::53]:53", "10.0.0.54"];
-    const own = await found({ "etc/resolv.conf": stub });
-    expect(withUpstream(own, upstream).usable.map(({ address }) => address)).toEqual(["2001:db8::53", "10.0.0.54"]);
-    expect(missingNameServers(withUpstream(own, upstream))).toBeUndefined();
-    const usable = await found({ "etc/resolv.conf": "nameserver 10.0.0.53\n" });
-    expect(withUpstream(usable, upstream)).toEqual(usable);
+    const behindStub = await found({ "etc/resolv.conf": stub }, [v4, v6], upstream);
+    expect(behindStub.usable.map(({ address }) => address)).toEqual(["2001:db8::53", "10.0.0.54"]);
+    expect(missingNameServers(behindStub)).toBeUndefined();
+    const own = await found({ "etc/resolv.conf": "nameserver 10.0.0.53\n" }, [v4, v6], upstream);
+    expect(renderResolvConf(own)).toBe("nameserver 10.0.0.53\n");
+  });
+
+  const ipv6 = ["1", "2", "3"].map((n) => `nameserver 2001:db8::${n}\n`).join("");
+
+  test("are of the Pods' IP families, also behind three others", async () => {
+    const files = { "etc/resolv.conf": `${ipv6}nameserver 10.0.0.53\n` };
+    const chosen = await found(files, [v4]);
+    expect(renderResolvConf(chosen)).toBe("nameserver 10.0.0.53\n");
+    expect(renderForward(chosen, [], undefined)).toContain("forward . 10.0.0.53 {");
+    expect(missingNameServers(chosen)).toBeUndefined();
+    expect(renderResolvConf(await found(files, [v6]))).toBe(ipv6);
+  });
+
+  test("are missing when all are of the other family, which stay for Pods on the host's network", async () => {
+    const chosen = await found({ "etc/resolv.conf": ipv6 }, [v4]);
+    expect(missingNameServers(chosen)).toContain("/etc/resolv.conf names 2001:db8::1, but Pods have no IPv6 address.");
+    expect(renderResolvConf(chosen)).toBe(ipv6);
+    const set = await found({ "etc/resolv.conf": ipv6 }, [v4], ["2001:db8::53", "10.0.0.54"]);
+    expect([renderResolvConf(set), missingNameServers(set)]).toEqual(["nameserver 10.0.0.54\n", undefined]);
   });
 });
 
