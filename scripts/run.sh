@@ -14,4 +14,5 @@ fi
 # Contains system tools, and is missing in the PATH of some root shells.
 PATH=$PATH:/usr/sbin:/sbin
 export PATH
-exec node_modules/.bin/node --disable-warning=ExperimentalWarning -C source "$@"
+# Downloads of a build may pass a proxy that inspects TLS.
+exec node_modules/.bin/node --use-system-ca --disable-warning=ExperimentalWarning -C source "$@"
