@@ -52,6 +52,7 @@ const fileKeys: Readonly<Record<Described, readonly [initial: unknown, meaning: 
     "",
     "[IP address or DNS name](../nodes.md#public-addresses) at which other networks reach the node",
   ],
+  "behind-nat": [false, "join a worker that [accepts no connections](../network.md#workers-behind-nat)"],
   "extra-sans": ["", "additional names and addresses in the node's certificates"],
   "extra-node-config-files": [
     "",

@@ -48,6 +48,7 @@ export type ControlPlaneJoinConfig = z.infer<typeof controlPlaneJoinConfig>;
 
 export const workerJoinConfig = z.strictObject({
   ...everyNode,
+  "behind-nat": z.boolean().optional(),
   "extra-node-k8s-apiserver-proxy-args": flags,
 });
 export type WorkerJoinConfig = z.infer<typeof workerJoinConfig>;

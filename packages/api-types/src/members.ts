@@ -45,6 +45,8 @@ export const reserveRequest = z.strictObject({
   addresses: textList.min(1).max(4),
   "k8sd-address": text,
   "public-address": text.optional(),
+  /** The worker accepts no connections. The cluster ignores its addresses and gives it others. */
+  "behind-nat": z.literal(true).optional(),
   "mesh-peer": meshPeer.optional(),
   /** A part of the node's record, whose size the mesh limits. */
   versions: z
@@ -114,6 +116,8 @@ export type CheckPortsRequest = z.infer<typeof checkPortsRequest>;
 export const checkPortsResponse = z.object({
   /** Name of the answering control plane. */
   from: z.string(),
+  /** The address that the request came from. */
+  source: z.string().optional(),
   /** Ports of the asking node that are closed for the answering one. */
   closed: z.array(neededPort),
   /** Ports of control planes that the asking node has to reach itself. */

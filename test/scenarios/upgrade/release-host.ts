@@ -21,6 +21,8 @@ export interface ReleaseHostOptions {
   readonly flags?: readonly string[];
   /** Environment variables of the daemon, for example for fault points. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Further layers for /usr. */
+  readonly usrLayers?: readonly string[];
   /** Keeps the real directories in /snap and /var/snap, as k8sd 0.1 did. */
   readonly inSnapDirectories?: boolean;
 }
@@ -33,6 +35,7 @@ export async function createReleaseHost({
   version,
   flags = [],
   env = {},
+  usrLayers = [],
   inSnapDirectories = false,
 }: ReleaseHostOptions): Promise<Host> {
   // The host's /usr/local, because the rest of its /usr is read-only.
@@ -41,7 +44,7 @@ export async function createReleaseHost({
   const host = await createHost({
     name,
     network,
-    usrLayers: staged.usrLayers.slice(-1),
+    usrLayers: [...usrLayers, ...staged.usrLayers.slice(-1)],
     binds: [{ from: local, to: "/usr/local" }],
   });
   try {

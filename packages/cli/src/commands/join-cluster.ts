@@ -10,6 +10,7 @@ interface Options extends CommonOptions {
   readonly name?: string;
   readonly address?: string;
   readonly publicAddress?: string;
+  readonly behindNat?: boolean;
   readonly containerdBaseDir?: string;
 }
 
@@ -20,6 +21,7 @@ export function joinClusterCommand(deps: CliDeps): Command {
     .option("--name <name>", "node name, defaults to hostname")
     .option("--address <address>", "address of this node or CIDR to find it in, defaults to the node IP address")
     .option("--public-address <address>", "IP address or DNS name at which other networks reach this node")
+    .option("--behind-nat", "join a worker that other nodes cannot connect to, through WireGuard")
     .option("--containerd-base-dir <directory>", "the base directory for all containerd-related paths");
   outputFlag(command);
   timeoutFlag(command, "1m30s");
@@ -38,16 +40,20 @@ export function joinClusterCommand(deps: CliDeps): Command {
 /** Without flags that override it, returns the file's text unchanged, so that the daemon's errors have the file's line numbers. */
 export async function readConfig(
   token: string,
-  { file, containerdBaseDir, publicAddress }: Pick<Options, "file" | "containerdBaseDir" | "publicAddress">,
+  { file, containerdBaseDir, publicAddress, behindNat }: Omit<Options, keyof CommonOptions>,
   deps: CliDeps,
 ): Promise<string> {
   const given = file ? await readFile(file, token, deps) : { text: "", value: {} };
-  if (!containerdBaseDir && !publicAddress) return given.text;
+  if (!containerdBaseDir && !publicAddress && !behindNat) return given.text;
+  if (behindNat && !(await import("@k8sd/k8sd/core/ledger/join-token.ts")).isWorkerToken(token)) {
+    throw new CliError("Only workers can join with --behind-nat. Create a token with 'k8s get-join-token --worker'.\n");
+  }
   const { stringify } = await import("yaml");
   return stringify({
     ...given.value,
     ...(containerdBaseDir && { "containerd-base-dir": containerdBaseDir }),
     ...(publicAddress && { "public-address": publicAddress }),
+    ...(behindNat && { "behind-nat": true }),
   });
 }
 

@@ -102,6 +102,7 @@ export async function openCore(options: DaemonOptions, deps: CoreDeps, signal: A
       ...(await programVersions(abort)),
       mesh: meshRecordsVersion,
       encryption: "wireguard",
+      nat: "relay",
       secrets: "secretbox",
     }),
     connections,

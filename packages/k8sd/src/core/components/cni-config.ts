@@ -30,6 +30,9 @@ export function portmapPlugin({ network }: Pick<NodeSpec, "network">) {
   return { type: "portmap", ...(network.firewall === "nftables" && { backend: "nftables" }) };
 }
 
+/** MTU on a worker behind NAT. It is the smallest for IPv6, and fits into WireGuard on DSL and mobile networks. */
+export const natMtu = 1280;
+
 /** The plugin's default. */
 const defaultMtu = 1500;
 
@@ -45,7 +48,7 @@ function podMtu({ addresses, machine }: NodeSpec): number {
  */
 export function renderCniConfig(node: NodeSpec): readonly TextFileSpec[] {
   const { nodePodCidrs } = node.network;
-  const mtu = podMtu(node);
+  const mtu = node.behindNat ? natMtu : podMtu(node);
   if (nodePodCidrs.length === 0) return [];
   const config = {
     cniVersion: "1.0.0",

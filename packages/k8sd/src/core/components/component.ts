@@ -17,6 +17,8 @@ export interface NodeSpec {
   readonly loopback: string;
   /** `ip:port` of k8sd's HTTPS listener. */
   readonly k8sdAddress: string;
+  /** Set on a worker that accepts no connections. Its addresses are inside WireGuard. */
+  readonly behindNat?: true;
   readonly paths: Paths;
   readonly cgroups: "v1" | "v2" | "hybrid";
   readonly network: {

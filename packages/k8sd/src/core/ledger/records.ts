@@ -116,6 +116,8 @@ export interface Claim {
   readonly addresses: readonly string[];
   readonly k8sdAddress: string;
   readonly publicAddress?: string | undefined;
+  /** The worker has no addresses until its Pod subnet is known (`behind-nat.ts`). */
+  readonly behindNat?: true;
   readonly versions: Readonly<Record<string, string>>;
   /** The address that the request came from. */
   readonly source: string;

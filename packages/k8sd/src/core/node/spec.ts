@@ -8,6 +8,7 @@ import type { ResolvedClusterConfig } from "../config/types.ts";
 import { isPostgresUrl, withoutPassword } from "../datastore/external/postgres-url.ts";
 import type { Host } from "../host/host.ts";
 import { createPaths, type Paths } from "../host/paths.ts";
+import { isBehindNat } from "../ledger/behind-nat.ts";
 import type { SuppliedPki } from "../pki/supplied.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalNode, NodeRecord } from "./record.ts";
@@ -48,6 +49,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"]
     loopback: facts.loopback,
     k8sdAddress: record.k8sdAddress,
     ...(nodeConfig.publicAddress !== undefined && { publicAddress: nodeConfig.publicAddress }),
+    ...(isBehindNat({ ...record, podCidrs: record.nodePodCidrs }) && { behindNat: true }),
     paths: nodePaths(facts.paths, record),
     cgroups: facts.cgroups,
     network: {

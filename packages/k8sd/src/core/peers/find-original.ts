@@ -31,7 +31,8 @@ export async function findOriginal(
   deps: FindOriginalDeps,
   signal: AbortSignal,
 ): Promise<Original | undefined> {
-  if (self === undefined) return undefined;
+  // A worker behind NAT gets its address from k8sd, and could not ask its original.
+  if (self === undefined || self.node.spec.behindNat) return undefined;
   const { name, addresses, k8sdAddress } = self.node.spec;
   const [own = ""] = addresses;
   const family = parseIp(own)?.family;

@@ -1,5 +1,6 @@
 import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { isBehindNat, relaysOf } from "../ledger/behind-nat.ts";
 import { hostsOf, type Reachable } from "../ledger/member-addresses.ts";
 import type { MemberRecord } from "../ledger/records.ts";
 import type { MeshMember } from "../mesh/mesh.ts";
@@ -21,11 +22,13 @@ export function meshAddresses(member: Reachable & Pick<MemberRecord, "k8sdAddres
 
 /** The members that may connect to the mesh: the same whose keys k8sd's API trusts. */
 export function meshMembers(members: readonly KnownMember[]): readonly MeshMember[] {
-  return members.flatMap((member) => {
+  const relays = members.some(isBehindNat) ? relaysOf(members) : [];
+  return members.flatMap((member): readonly MeshMember[] => {
     const { id, meshPeer, role, state, changedAt } = member;
     if (meshPeer === undefined || (state !== "active" && state !== "leaving")) return [];
     const author = role === "control-plane";
-    const known = { id, peerId: meshPeer, addresses: meshAddresses(member), author };
+    const nat = isBehindNat(member) ? "behind" : relays.includes(member) ? "relay" : undefined;
+    const known: MeshMember = { id, peerId: meshPeer, addresses: meshAddresses(member), author, ...(nat && { nat }) };
     // Only for workers: a control plane is expected in the mesh as soon as it is active.
     return [state === "active" && !author ? { ...known, joinedAt: changedAt } : known];
   });

@@ -1,7 +1,10 @@
+import { connect } from "node:net";
+import { type Duplex, pipeline } from "node:stream";
 import { isDeepStrictEqual } from "node:util";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { sleep, untilAborted } from "@k8sd/lib/wait.ts";
 import type { Logger } from "pino";
+import { defaultPorts } from "../config/defaults.ts";
 import type { LedgerView } from "../ledger/records.ts";
 import type { PeerCache } from "../mesh/address-book.ts";
 import type { NodeLinks } from "../mesh/links.ts";
@@ -46,6 +49,10 @@ export interface MemberMesh {
   state(signal: AbortSignal): Promise<MeshState>;
   /** Empty without a mesh. */
   links(signal: AbortSignal): Promise<readonly NodeLinks[]>;
+  /** The IP address at which this node has connected to a member; undefined without such a connection. */
+  dialedAddress(id: string): string | undefined;
+  /** On a relay: connects to the kubelet of a worker behind NAT. */
+  openKubelet(id: string, signal: AbortSignal): Promise<Duplex>;
 }
 
 interface Running {
@@ -105,6 +112,10 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
         certificate: deps.nodeKey.meshCertificate(),
         store: deps.store,
         peers: deps.peers,
+        onPipe: (pipe) => {
+          const kubelet = connect({ host: spec.addresses[0] ?? "", port: defaultPorts.kubelet, allowHalfOpen: true });
+          pipeline(pipe, kubelet.setNoDelay(), pipe, () => kubelet.destroy());
+        },
       },
     );
     // The mesh waits for new workers to call, and they do not know where this node has moved.
@@ -246,6 +257,11 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
       return { off: undefined, head: { epoch, revision }, peers: await mesh.report(signal) };
     },
     links: async (signal) => running?.mesh.links(signal) ?? [],
+    dialedAddress: (id) => running?.mesh.dialedAddress(id),
+    openKubelet: async (id, signal) => {
+      if (running === undefined) throw new Error(`the mesh does not run: ${off}`);
+      return running.mesh.openPipe(id, signal);
+    },
   };
 }
 

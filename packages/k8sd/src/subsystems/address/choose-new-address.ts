@@ -35,6 +35,7 @@ export function newAddress(
   defaultRoutes: readonly string[],
   links: readonly string[] = [],
 ): NewAddress | undefined {
+  if (spec.behindNat) return undefined;
   const [old = "", second] = spec.addresses;
   const all = globalAddresses(interfaces);
   const has = (wanted: string) => interfaces.some((nic) => nic.addresses.some(({ address }) => address === wanted));
@@ -77,6 +78,7 @@ export function missingAddress(
 ): string | undefined {
   const [own = ""] = spec.addresses;
   if (interfaces.some((nic) => nic.addresses.some(({ address }) => address === own))) return undefined;
+  if (spec.behindNat) return `WireGuard's interface does not have the node's address ${own}. Look at the log of k8sd`;
   const where = home?.nic === undefined ? "no interface" : `the interface ${home.nic}`;
   const verb = home?.nic === undefined ? "has" : "does not have";
   const others = usableAddresses(interfaces).map(({ address, nic }) => `${address} (${nic})`);

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { MembersMovedRequest, SetAddressResponse } from "@k8sd/api-types";
-import { errorText } from "@k8sd/lib/app-error.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import type { Host } from "../../core/host/host.ts";
 import { listAddresses } from "../../core/ledger/member-addresses.ts";
 import type { Home, LocalNode, Self } from "../../core/node/record.ts";
@@ -72,6 +72,12 @@ export function createSetAddress(deps: SetAddressDeps, recovery: Pick<Recovery, 
 
   /** Validates an order. @returns undefined when it does not change this node */
   function ordered({ id, node }: Self, { address, publicAddress }: SetAddressOrder): LocalNode | undefined {
+    if (node.spec.behindNat && (address !== "" || publicAddress)) {
+      throw new AppError("invalid", "cannot change the address of a worker behind NAT: it is the cluster's choice", {
+        field: "address",
+        remedy: "The worker follows changes of its network by itself. For an address of its own, leave and join again.",
+      });
+    }
     const moved = address === "" ? undefined : movedInput(node, address, host);
     if (publicAddress === undefined) return moved;
     const after = withPublicAddress(moved ?? node, publicAddress);

@@ -1,6 +1,6 @@
 import { normalizeAddress, splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { isLoopback, parseCidrs } from "@k8sd/lib/ip.ts";
+import { contains, isLoopback, parseCidrs, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
 import { firstServiceAddress } from "../../core/config/pod-ranges.ts";
 import type { ClusterConfig } from "../../core/config/types.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
@@ -93,7 +93,23 @@ export function refuseForeignNames(claim: Named, inUse: NamesInUse): void {
         `Choose another address for ${claim.name} with ${own === undefined ? "--address" : "'k8s set-address'"}.`,
     });
   }
-  if (claim.role === "worker") refuseServed(claim, { wanted, added }, inUse);
+  if (claim.role !== "worker") return;
+  refuseServed(claim, { wanted, added }, inUse);
+  refusePodAddresses(claim, added, inUse.config);
+}
+
+/** Only the cluster hands out such addresses, to workers behind NAT. */
+function refusePodAddresses({ name }: Named, added: readonly string[], { network }: ClusterConfig): void {
+  const ranges = network.enabled === false ? [] : validCidrs(network["pod-cidr"] ?? "");
+  const taken = added.find((each) => {
+    const ip = parseIp(each);
+    return ip !== undefined && ranges.some((range) => contains(range, ip));
+  });
+  if (taken === undefined) return;
+  throw new AppError("conflict", `cannot accept ${name}: ${taken} is in the range of the cluster's Pods`, {
+    field: "address",
+    remedy: "Use an address outside of pod-cidr for this node.",
+  });
 }
 
 /** A worker keeps a name that an administrator gave the API servers later, for example for a load balancer on this worker. */

@@ -16,6 +16,7 @@ import { hostPortTables } from "../network/firewall/host-ports.ts";
 import { ipvsInterface, isOnlyKubernetes } from "../network/firewall/ipvs-services.ts";
 import { ownTables } from "../network/firewall/nft-table.ts";
 import { withoutKubernetes } from "../network/firewall/remove-firewall-rules.ts";
+import { removeNodeRules } from "../network/nat/route-to-nodes.ts";
 import { removePodProbe } from "../network/probe/pod-probe.ts";
 import { routeProtocol } from "../network/routing/route-protocol.ts";
 import { tunnelLinks } from "../network/routing/tunnels.ts";
@@ -88,6 +89,7 @@ async function cleanRoutes(host: Cleaned, signal: AbortSignal): Promise<void> {
   for (const name of [...Object.values(tunnelLinks), wireguardLink]) {
     await host.run(["ip", "link", "delete", name], { signal, okExitCodes: [1] });
   }
+  await removeNodeRules(host, signal);
   for (const family of ["-4", "-6"]) {
     // Fails without kernel support for the IP family; then there are no routes.
     await host.run(["ip", family, "route", "flush", "proto", routeProtocol], { signal, okExitCodes: [1, 2] });

@@ -57,7 +57,7 @@ export function createMembershipApi(core: Core, migration: Migration) {
     /** The cluster's side of a join. */
     members: createMembers({
       paths,
-      interfaces: host.interfaces,
+      host,
       connections,
       tokens: joinTokens,
       seal,

@@ -15,6 +15,12 @@ import { configureFirewalld } from "./firewall/configure-firewalld.ts";
 import { preventSpoofing } from "./firewall/prevent-spoofing.ts";
 import { restoreServiceRules } from "./firewall/restore-service-rules.ts";
 import { followNameServers } from "./follow-name-servers.ts";
+import { natLayout } from "./nat/nat-layout.ts";
+import { createNatLink } from "./nat/nat-link.ts";
+import { relayWorkers } from "./nat/relay-workers.ts";
+import { relayedChoice } from "./nat/relayed-choice.ts";
+import { routeToNodes } from "./nat/route-to-nodes.ts";
+import { watchRelays } from "./nat/watch-relays.ts";
 import { enforcePolicies } from "./policies/enforce-policies.ts";
 import { checkPodNetwork } from "./probe/check-pod-network.ts";
 import { createOtherPodProbes } from "./probe/other-nodes.ts";
@@ -59,7 +65,12 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       isWanted: () => config().network["anti-spoofing"] === true,
       onChange: core.config.onChange,
     });
+    const { behindNat } = member.node.spec;
+    const nat = (known = members()) => natLayout(nodeId, known, core.contact);
+    const natDeps = { host, notices, spec, layout: nat, isAlive: core.isAlive };
     const wireguard = createPodEncryption(nodeId, {
+      nat,
+      dialedAddress: core.mesh.dialedAddress,
       host,
       notices,
       nodeKey: core.nodeKey.privateKey,
@@ -99,9 +110,11 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
     return [
       routePods(nodeId, {
         run: host.run,
-        members,
+        // Right after its join, a worker behind NAT may not know itself as a member yet.
+        members: () => (behindNat && nat()?.part !== "behind" ? [] : members()),
+        nat,
         mode,
-        choice,
+        choice: relayedChoice(choice, nat),
         tunnelPort: port,
         hasBrokenOffloads: () => hasBrokenOffloads(host.paths.root, release()),
         encryption,
@@ -110,6 +123,8 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       }),
       member.afterApiServer(followTunnelVotes(votes, member.kubeAs("proxy"))),
       publishVotes,
+      ...(behindNat ? [routeToNodes(spec, natDeps), watchRelays(natDeps)] : []),
+      ...(member.isControlPlane ? [relayWorkers({ ...natDeps, openKubelet: core.mesh.openKubelet })] : []),
       filterTunnels({ host, notices, members, tunnelPort: port }),
       member.node.firewall === "nftables" ? applyPodTable(spec, host) : applyPodFirewall(spec, host),
       configureFirewalld(spec, host, log),
@@ -125,8 +140,12 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       probeAddresses: () => probeAddresses,
       encryptionSupport,
     },
-    // kubelet needs the resolvers when it starts.
-    prepare: (signal) => nameServers.reconcile(signal),
+    // kubelet needs the resolvers and its address when it starts.
+    prepare: (signal) =>
+      Promise.all([
+        nameServers.reconcile(signal),
+        core.active()?.node.spec.behindNat && createNatLink(spec(), host, signal),
+      ]),
     controllers: [nameServers],
     memberControllers: (member) => {
       probeAddresses = [];

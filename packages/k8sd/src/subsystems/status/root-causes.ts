@@ -27,7 +27,7 @@ const needs: Readonly<Record<string, readonly string[]>> = {
   kubelet: ["containerd"],
   NodeReady: ofKubelet,
   LeasesRenewed: [...ofKubelet, "kube-controller-manager", "kube-scheduler"],
-  PodNetworkReady: ["APIServerReady", "ControlPlaneAnswers", "k8s-apiserver-proxy", "kube-proxy"],
+  PodNetworkReady: ["APIServerReady", "ControlPlaneAnswers", "k8s-apiserver-proxy", "kube-proxy", "WireGuardConnected"],
   NameServersAnswer: ["PodNetworkReady", "LeasesRenewed", "NodeReady"],
   PodsStart: ["PodNetworkReady", "kubelet"],
   NodesReady: ["APIServerReady"],

@@ -1,4 +1,5 @@
 import type { CheckPortsResponse, NeededPort } from "@k8sd/api-types";
+import { isBehindNat, relaysOf } from "../../core/ledger/behind-nat.ts";
 import type { ContactOf } from "../../core/mesh/contact.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Self } from "../../core/node/record.ts";
@@ -60,7 +61,9 @@ export function watchPorts(read: () => Self, deps: PortWatchDeps): Controller {
     reconcile: async (signal) => {
       const self = read();
       const members = deps.members();
-      const alive = members.filter(({ id }) => id !== self.id && deps.contact(id) === "answers");
+      // The network's conditions cover what goes through WireGuard.
+      const direct = self.node.spec.behindNat ? relaysOf(members) : members.filter((each) => !isBehindNat(each));
+      const alive = direct.filter(({ id }) => id !== self.id && deps.contact(id) === "answers");
       const found = await Promise.all([closedForThisNode(self, alive, signal), closedForOthers(self, alive, signal)]);
       signal.throwIfAborted();
       const closed = found.flat();

@@ -1,4 +1,4 @@
-import { parseIp } from "@k8sd/lib/ip.ts";
+import { contains, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { nodeReadiness } from "../../../core/kube/node-readiness.ts";
 import type { EndpointSlice, Node, Service } from "../../../core/kube/resources.ts";
@@ -41,7 +41,9 @@ export function hasNodeAddresses({ metadata }: Service): boolean {
 /** Gives the nodes' addresses to the Services that no other load balancer serves. A port stays with the Service that has it. */
 export function planAddresses({ config, services, machines, slices }: AddressInput): readonly Assignment[] {
   const taken = new Map<string, string>();
-  const usable = machines.filter(({ metadata }) => metadata?.labels?.[excludedLabel] === undefined);
+  const usable = machines.filter(
+    (node) => node.metadata?.labels?.[excludedLabel] === undefined && !hasPodAddress(node, config),
+  );
   const rank = (service: Service): string =>
     `${hasNodeAddresses(service) ? 0 : 1} ${service.metadata?.creationTimestamp} ${keyOf(service)}`;
   return services
@@ -60,6 +62,12 @@ export function planAddresses({ config, services, machines, slices }: AddressInp
           .sort(),
       };
     });
+}
+
+/** Clients outside of the cluster do not reach a worker behind NAT at its address. */
+function hasPodAddress({ status }: Node, { network }: ResolvedClusterConfig): boolean {
+  const ip = parseIp(status?.addresses?.find(({ type }) => type === "InternalIP")?.address ?? "");
+  return ip !== undefined && network.enabled && validCidrs(network["pod-cidr"]).some((range) => contains(range, ip));
 }
 
 /** MetalLB leaves its addresses behind when its last pool is gone. */

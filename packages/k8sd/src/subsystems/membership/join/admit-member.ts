@@ -11,7 +11,7 @@ import type {
   ReserveRequest,
   ReserveResponse,
 } from "@k8sd/api-types";
-import { splitHostPort } from "@k8sd/lib/address.ts";
+import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { isIp, normalizeIp } from "@k8sd/lib/ip.ts";
 import { defined } from "../../../core/config/defaults.ts";
@@ -21,6 +21,7 @@ import type { Host } from "../../../core/host/host.ts";
 import type { Paths } from "../../../core/host/paths.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { nodes } from "../../../core/kube/resources.ts";
+import { isBehindNat, relaysOf } from "../../../core/ledger/behind-nat.ts";
 import { createLedger, type Ledger } from "../../../core/ledger/ledger.ts";
 import { apiServersOf } from "../../../core/ledger/member-addresses.ts";
 import { podCidrsOf } from "../../../core/ledger/member-facts.ts";
@@ -31,7 +32,7 @@ import { nodeIdOf } from "../../../core/node/key.ts";
 import type { Self } from "../../../core/node/record.ts";
 import type { Audit } from "../../../core/node-db/audit.ts";
 import { refuseTakenPeer } from "../../../core/peers/mesh-members.ts";
-import { findClosedPorts, neededPorts, type PortTarget, withOpenPorts } from "../../../core/peers/needed-ports.ts";
+import { findClosedPorts, neededPorts, withOpenPorts } from "../../../core/peers/needed-ports.ts";
 import { withoutOutdated } from "../../../core/pki/without-outdated.ts";
 import { presentOf, readClusterSecrets } from "../../../core/secrets/cluster-secrets.ts";
 import { openAccess } from "../../../core/secrets/datastore-access.ts";
@@ -40,12 +41,13 @@ import { readServedNames } from "../../certificates/publish-served-names.ts";
 import { workerPki } from "../../certificates/worker-pki.ts";
 import type { Migration } from "../../datastore/migrate/migrate.ts";
 import type { TokenService } from "../tokens/token-service.ts";
+import { refuseNat } from "./behind-nat.ts";
 import { refuseOddName, refuseSharedAddress, refuseTakenAddress } from "./refuse-taken-addresses.ts";
 import { refuseVersions } from "./version-check.ts";
 
 export interface MembersDeps extends Pick<NodeContext, "now" | "seal" | "connections"> {
   readonly paths: Paths;
-  readonly interfaces: Host["interfaces"];
+  readonly host: Pick<Host, "interfaces" | "run" | "paths">;
   readonly tokens: Pick<TokenService, "admission" | "check">;
   /** Undefined in a cluster without Kubernetes. */
   readonly kube: () => Promise<KubeClient> | undefined;
@@ -99,7 +101,7 @@ export function createMembers(deps: MembersDeps) {
     const datastore = await deps.connections().datastore();
     const members = await createLedger(datastore).members(signal);
     refuseTakenPeer({ id: claim.nodeId, meshPeer: claim.meshPeer }, members);
-    refuseSharedAddress(claim, deps.interfaces());
+    refuseSharedAddress(claim, deps.host.interfaces());
     refuseTakenAddress(claim, members, deps.contact);
     const served = await readServedNames(deps.paths, datastore, members, signal);
     await refuseForeignClaim(
@@ -119,7 +121,7 @@ export function createMembers(deps: MembersDeps) {
     if (known === undefined || config === undefined || claim.role === "worker") return { ready: true, events: [] };
     const underWay = deps.migration.underWay();
     if (underWay !== undefined) return { ready: false, events: [...underWay] };
-    refuseSharedAddress(claim, deps.interfaces());
+    refuseSharedAddress(claim, deps.host.interfaces());
     refuseTakenAddress(claim, await ledger.members(signal), deps.contact);
     await refuseVersions(claim, config, { ledger, kube: deps.kube }, signal);
     return deps.migration.prepareForSecondControlPlane({ attempt: request.attempt, needed: onSqlite(config) });
@@ -131,7 +133,7 @@ export function createMembers(deps: MembersDeps) {
     caller: Caller,
     members: readonly MemberRecord[],
     signal: AbortSignal,
-  ): Promise<PortTarget | undefined> {
+  ): Promise<MemberRecord | Claim | undefined> {
     const key = keyOf(caller);
     const member = members.find(({ id, publicKeyFingerprint }) => id === nodeIdOf(key) && publicKeyFingerprint === key);
     if (member?.state === "active") return member;
@@ -152,19 +154,27 @@ export function createMembers(deps: MembersDeps) {
     const from = self.node.spec.name;
     if (node === undefined || config === undefined) return { from, closed: [], needed: [] };
     const cluster = { config, kubernetes: self.node.kubernetes };
+    const isBehind =
+      "nodeId" in node ? node.behindNat === true : isBehindNat({ ...node, podCidrs: podCidrsOf(config, node) });
     // Others may be switched off, which looks the same as a firewall.
-    const reachable = members.filter(
+    const reachable = (isBehind ? relaysOf(members) : members).filter(
       ({ id, role, state }) =>
         role === "control-plane" && state === "active" && (id === self.id || deps.contact(id) === "answers"),
     );
     const [closed, needed] = await Promise.all([
-      findClosedPorts(neededPorts("control-plane", node, cluster), signal),
+      findClosedPorts(isBehind ? [] : neededPorts("control-plane", node, cluster), signal),
       withOpenPorts(
         reachable.flatMap((member) => neededPorts(node.role, member, cluster)),
         signal,
       ),
     ]);
-    return { from, closed: [...closed], needed: [...needed], network: pick(config.network) };
+    return {
+      from,
+      source: normalizeIp(caller.source),
+      closed: [...closed],
+      needed: [...needed],
+      network: pick(config.network),
+    };
   }
 
   async function reserve(request: ReserveRequest, caller: Caller, signal: AbortSignal): Promise<ReserveResponse> {
@@ -181,6 +191,7 @@ export function createMembers(deps: MembersDeps) {
       // A node that has already reserved asks with a used or expired token.
       if (known !== undefined) {
         refuseEngine(claim, config);
+        await refuseNat(claim, { config, members: await ledger.members(signal) }, deps, signal);
         await refuseVersions(claim, config, { ledger, kube: deps.kube }, signal);
       }
     } catch (error) {
@@ -214,6 +225,7 @@ export function createMembers(deps: MembersDeps) {
     // This node may not have taken up the latest certificates yet.
     const all = { ...(await readClusterSecrets(deps.paths, seal)), ...openAccess(config, seal) };
     const isWorker = claim.role === "worker";
+    const placed = { ...claim, addresses: member.addresses };
     return {
       id: member.id,
       cluster: {
@@ -225,7 +237,9 @@ export function createMembers(deps: MembersDeps) {
       config,
       "pod-cidrs": [...podCidrsOf(config, member)],
       ...listed(config, await ledger.members(signal)),
-      pki: presentOf(isWorker ? workerPki(all, claim, requests, config, now()) : withoutOutdated(all, new Date(now()))),
+      pki: presentOf(
+        isWorker ? workerPki(all, placed, requests, config, now()) : withoutOutdated(all, new Date(now())),
+      ),
       ...(isWorker ? {} : { "seal-key": (await readFile(deps.paths.sealKey)).toString("base64") }),
       now: now(),
     };
@@ -315,6 +329,10 @@ function claimOf(request: ReserveRequest, caller: Caller): Claim {
   const valid = target !== undefined && [...addresses, target.host].every(isIp);
   if (!valid) throw new AppError("invalid", "cannot accept a node: its addresses are not IP addresses");
   refuseOddName({ name });
+  if (request["behind-nat"] && (role !== "worker" || request["public-address"])) {
+    const message = `cannot accept ${name} behind NAT: only workers without a public address can be`;
+    throw new AppError("invalid", message, { field: "behind-nat", remedy: "Join without --behind-nat." });
+  }
   const nodeId = nodeIdOf(publicKeyFingerprint);
   return {
     secret,
@@ -327,6 +345,7 @@ function claimOf(request: ReserveRequest, caller: Caller): Claim {
     publicAddress: readPublicAddress(request["public-address"] ?? ""),
     versions,
     source: caller.source,
+    ...(request["behind-nat"] && { behindNat: true, addresses: [], k8sdAddress: hostPort("", target.port) }),
     ...(meshPeer === undefined ? {} : { meshPeer }),
     ...(caller.names === undefined ? {} : { otherNames: caller.names }),
   };

@@ -40,12 +40,25 @@ export async function checkPorts(
     await sleep(lookAgain.afterMs, signal);
     return checkPorts(link, request, signal, refuse, looks - 1);
   }
+  if (isUnreachable(request, answer)) {
+    const why = `it connects from ${answer.source}, and ${answer.from} cannot connect to its address ${request.addresses[0]}`;
+    throw new AppError("conflict", `cannot join: this node is behind NAT: ${why}`, {
+      remedy: "Join again with --behind-nat and the same token.",
+    });
+  }
   const text = describeClosed(theirs, answer);
   if (text === "") return [];
   if (!preventsJoin(request.role, theirs, answer)) return [`a firewall closes TCP ports: ${text}`];
   throw new AppError("conflict", `cannot join: a firewall closes TCP ports that the cluster needs: ${text}`, {
     remedy: request.role !== "worker" && hasSilentNode(theirs, answer) ? `${remedy} ${ownAddresses}` : remedy,
   });
+}
+
+/** True for a worker whose address is translated, and that the control plane reaches on neither of its ports. */
+function isUnreachable(request: ReserveRequest, { source, closed }: CheckPortsResponse): boolean {
+  const isTranslated = source !== undefined && !request.addresses.includes(source);
+  const isClosed = (name: string): boolean => closed.some(({ program }) => program === name);
+  return request.role === "worker" && isTranslated && isClosed(programs.mesh) && isClosed(programs.kubelet);
 }
 
 /** True when all ports of another control plane are closed. */

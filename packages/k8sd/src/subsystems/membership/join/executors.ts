@@ -1,10 +1,12 @@
-import { errorText } from "@k8sd/lib/app-error.ts";
+import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { removeFiles } from "../../../core/node/create-files.ts";
 import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executor, Executors, Step } from "../../../core/operations/plan.ts";
 import { peerClientOf } from "../../../core/peers/client.ts";
+import { createNatLink } from "../../network/nat/nat-link.ts";
+import { findWireguardObstacle, removeWireguardLink } from "../../network/routing/wireguard.ts";
 import { type BootstrapDeps, createBootstrapExecutors } from "../bootstrap/executors.ts";
 import { joinDatastore, leaveDatastore } from "./datastore.ts";
 import type { JoinInput, JoinSecret, JoinStep } from "./plan.ts";
@@ -66,6 +68,17 @@ export function createJoinExecutors(deps: BootstrapDeps): Executors<JoinStep, Jo
           log.warn({ error: errorText(error) }, "Cannot release the reservation, it expires by itself");
         }
       },
+    },
+
+    "create-wireguard": {
+      run: async (_step, { input, signal }) => {
+        const obstacle = await findWireguardObstacle(host, signal);
+        if (obstacle === undefined) return createNatLink(input.spec, host, signal);
+        throw new AppError("conflict", `cannot join behind NAT without WireGuard: ${obstacle}`, {
+          remedy: "Install what is missing, then join again with the same token.",
+        });
+      },
+      undo: (_step, { signal }) => removeWireguardLink(host, signal),
     },
 
     "write-certificates": {

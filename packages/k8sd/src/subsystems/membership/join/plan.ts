@@ -12,6 +12,7 @@ export interface JoinInput extends LocalNode {
 export type JoinStep =
   | Exclude<BootstrapStep, { readonly kind: "record-cluster" | "commit-node" }>
   | { readonly kind: "announce"; readonly title: string; readonly args: null }
+  | { readonly kind: "create-wireguard"; readonly title: string; readonly args: null }
   | { readonly kind: "join-datastore"; readonly title: string; readonly args: { readonly service: string } }
   | { readonly kind: "admit"; readonly title: string; readonly args: null };
 
@@ -47,6 +48,8 @@ export function planJoin(
   const later = joinsStore ? stages.slice(1) : stages;
   const steps: JoinStep[] = [
     { kind: "announce", title: "Confirm the reservation", args: null },
+    // The check of the ports needs the node's address.
+    ...(spec.behindNat ? [{ kind: "create-wireguard", title: "Set up WireGuard", args: null } as const] : []),
     { kind: "check-host", title: "Check the host", args: { services, notes } },
     { kind: "create-directories", title: "Create directories", args: { services } },
     ...(!input.nodeConfig.disableSystemTuning

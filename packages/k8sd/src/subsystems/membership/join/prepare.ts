@@ -19,6 +19,7 @@ import { parseControlPlaneJoinConfig, parseWorkerJoinConfig } from "../../../cor
 import { isPostgresUrl } from "../../../core/datastore/external/postgres-url.ts";
 import type { FirewallBackend } from "../../../core/host/firewall-backend.ts";
 import type { NetworkInUse } from "../../../core/host/machine-network.ts";
+import { natAddresses } from "../../../core/ledger/behind-nat.ts";
 import { type DecodedJoinToken, decodeJoinToken } from "../../../core/ledger/join-token.ts";
 import { apiServersOf, k8sdTargetsOf } from "../../../core/ledger/member-addresses.ts";
 import type { NodeContext } from "../../../core/node/context.ts";
@@ -72,6 +73,7 @@ export function draftJoin(
   const config: NodePart =
     token.role === "worker" ? parseWorkerJoinConfig(order.config) : parseControlPlaneJoinConfig(order.config);
   const node = fromJoin(config);
+  const isBehindNat = "behind-nat" in config && config["behind-nat"] === true;
   const interfaces = deps.host.interfaces();
   const address = parseAddress(order.address, interfaces, preferred);
   const addresses = [...nodeIps(address.ip, interfaces)];
@@ -91,7 +93,7 @@ export function draftJoin(
   return {
     token: { ...token, addresses: others },
     node,
-    notes: choiceNotes(order.address, address.ip, interfaces),
+    notes: isBehindNat ? [] : choiceNotes(order.address, address.ip, interfaces),
     secret: { ...supplied, ...keys },
     request: {
       secret: token.secret,
@@ -100,6 +102,7 @@ export function draftJoin(
       addresses,
       "k8sd-address": address.text,
       ...(node.publicAddress === undefined ? {} : { "public-address": node.publicAddress }),
+      ...(isBehindNat && { "behind-nat": true }),
       "mesh-peer": deps.nodeKey.meshPeer,
       versions: { ...versions },
       requests,
@@ -184,6 +187,7 @@ export function prepareJoin(
     role: request.role,
     addresses: request.addresses,
     k8sdAddress: request["k8sd-address"],
+    ...(request["behind-nat"] && natAddresses(answer["pod-cidrs"], request["k8sd-address"])),
     nodePodCidrs: answer["pod-cidrs"],
     firewall: deps.firewall,
     datastore: joinedDatastore(request, answer, config, pki, loopback),

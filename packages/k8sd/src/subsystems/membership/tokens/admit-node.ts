@@ -4,6 +4,8 @@ import { AppError } from "@k8sd/lib/app-error.ts";
 import type { Exclusive } from "@k8sd/lib/exclusive.ts";
 import { timeText } from "@k8sd/lib/time-text.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
+import { natAddresses } from "../../../core/ledger/behind-nat.ts";
+import { podCidrsOf } from "../../../core/ledger/member-facts.ts";
 import { lowestFree, podSubnetCount } from "../../../core/ledger/pod-subnets.ts";
 import {
   type Claim,
@@ -100,8 +102,12 @@ export function createAdmission({ holdMs }: AdmissionOptions, deps: AdmissionDep
       Stored<ClusterConfig> | undefined,
     ];
     if (token === undefined) return undefined;
+    const placed = (at: Pick<StoredMember, "podSubnetIndex">): Claim =>
+      claim.behindNat && config
+        ? { ...claim, ...natAddresses(podCidrsOf(config.value, at), claim.k8sdAddress) }
+        : claim;
     if (member !== undefined && member.value.state !== "removed") {
-      return reserveAgain(claim, member, token, signal);
+      return reserveAgain(placed(member.value), member, token, signal);
     }
     const reason = refusal(token.value, claim, now());
     if (reason !== undefined) return refuse(claim, reason);
@@ -121,7 +127,13 @@ export function createAdmission({ holdMs }: AdmissionOptions, deps: AdmissionDep
     }
     const at = now();
     const heldUntil = at + holdMs;
-    const reservation = reservationFor(claim, { before: member, token, podSubnetIndex: index, at, heldUntil });
+    const reservation = reservationFor(placed({ podSubnetIndex: index }), {
+      before: member,
+      token,
+      podSubnetIndex: index,
+      at,
+      heldUntil,
+    });
     const revision = await store.swap(reservation.guards, reservation.writes, signal);
     if (revision === undefined) return undefined;
     record("reserve", claim.nodeId, "ok", { id, name: claim.name, source: claim.source });

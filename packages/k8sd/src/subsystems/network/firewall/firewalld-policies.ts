@@ -9,7 +9,8 @@ export const firewalldPolicies: readonly string[] = [forward, input];
 export function renderFirewalldPolicies(node: NodeSpec): ReadonlyMap<string, string> {
   const { podCidrs, nodePodCidrs } = node.network;
   const forwarded = podCidrs.flatMap((cidr) => [accept("source", cidr), accept("destination", cidr)]);
-  const received = nodePodCidrs.flatMap((cidr) =>
+  // Through WireGuard, other nodes call a worker behind NAT from their Pod ranges.
+  const received = (node.behindNat ? podCidrs : nodePodCidrs).flatMap((cidr) =>
     nodePorts(node).map((port) => accept("source", cidr, `<port port="${port}" protocol="tcp"/>`)),
   );
   return new Map([

@@ -10,6 +10,7 @@ export const ownTables = {
   sources: "bridge k8sd-sources",
   unencrypted: "inet k8sd-unencrypted",
   tunnels: "inet k8sd-tunnels",
+  relay: "inet k8sd-relay",
 } as const;
 type OwnTable = (typeof ownTables)[keyof typeof ownTables];
 

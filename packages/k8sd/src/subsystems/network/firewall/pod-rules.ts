@@ -2,6 +2,7 @@ import { splitHostPort } from "@k8sd/lib/address.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { portNeeds } from "../../../core/components/ports.ts";
+import { wireguardLink } from "../routing/wireguard.ts";
 import { renderChain } from "./nft-table.ts";
 
 /** A chain of k8sd in the machine's firewall. `remove-firewall-rules.ts` finds it by its prefix. */
@@ -56,6 +57,8 @@ export function podChains(node: NodeSpec, family: 4 | 6): readonly PodChain[] {
           `-s ${cidr} -i ${bridgeName} -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT`,
           `-s ${cidr} -i ${bridgeName} -p tcp -m multiport --dports ${ports} -j ACCEPT`,
         ]),
+        // Nobody opens ports on a worker behind NAT, and only nodes can send through WireGuard.
+        ...(node.behindNat ? [`-i ${wireguardLink} -p tcp -m multiport --dports ${ports} -j ACCEPT`] : []),
       ],
     },
     {

@@ -7,6 +7,7 @@ import { runsPods } from "../../../core/ledger/member-facts.ts";
 import type { Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
+import type { NatLayout } from "../nat/nat-layout.ts";
 import type { EncryptionState, PodEncryption } from "./pod-encryption.ts";
 import { routeProtocol } from "./route-protocol.ts";
 import { routingNote } from "./routing-note.ts";
@@ -33,6 +34,8 @@ export interface Route {
   readonly to: string;
   /** Address of that node. */
   readonly via: string;
+  /** True for a route that WireGuard carries also without encryption. */
+  readonly crossesNat?: true;
 }
 
 interface PresentRoute extends Route {
@@ -41,21 +44,25 @@ interface PresentRoute extends Route {
 }
 
 /** Routes from this node to the Pods of the others. */
-export function wantedRoutes(selfId: string, members: readonly KnownMember[]): readonly Route[] {
+export function wantedRoutes(selfId: string, members: readonly KnownMember[], nat?: NatLayout): readonly Route[] {
   return members
     .filter((member) => member.id !== selfId && runsPods(member))
-    .flatMap(({ podCidrs, addresses }) =>
-      podCidrs.flatMap((to): Route[] => {
+    .flatMap((member) => {
+      const isBehind = nat?.behind.includes(member) === true;
+      const crossesNat = nat?.part === "behind" || (isBehind && nat?.part === "relay");
+      const { addresses } = isBehind && nat?.part === "other" ? nat.active : member;
+      return member.podCidrs.flatMap((to): Route[] => {
         const v6 = to.includes(":");
         const via = addresses.find((address) => address.includes(":") === v6);
-        return via === undefined ? [] : [{ family: v6 ? "-6" : "-4", to, via }];
-      }),
-    );
+        return via === undefined ? [] : [{ family: v6 ? "-6" : "-4", to, via, ...(crossesNat && { crossesNat }) }];
+      });
+    });
 }
 
 export interface RoutesDeps {
   readonly run: Host["run"];
   readonly members: () => readonly KnownMember[];
+  readonly nat: (members: readonly KnownMember[]) => NatLayout | undefined;
   readonly mode: () => RoutingMode;
   readonly choice: Pick<TunnelChoice, "usesTunnel" | "routed" | "refused" | "wayTo">;
   /** UDP port of tunnels. */
@@ -166,7 +173,7 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
       const members = deps.members();
       // The members are not known yet; an empty list never means that there are none.
       if (members.length === 0) return periodMs;
-      const wanted = wantedRoutes(selfId, members);
+      const wanted = wantedRoutes(selfId, members, deps.nat(members));
       const state = await deps.encryption.prepare(members, signal);
       const choices = wanted.map(({ to }) => choice.usesTunnel(to, choice.wayTo(to) === "tunnel"));
       const inputs = [wanted, state, choices, deps.mode(), await deps.kernelRoutes()];
@@ -195,10 +202,10 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
         const mine = wanted.filter((route) => route.family === family);
         for (const route of mine) {
           const earlier = actual.find(({ to }) => sameRange(to, route.to));
-          if (state !== "off") {
+          if (state !== "off" || route.crossesNat) {
             choice.routed(route.to, "encrypted");
             checked.delete(route.via);
-            const argv = encrypt(route, earlier, state);
+            const argv = encrypt(route, earlier, route.crossesNat ? "on" : state);
             if (argv.length > 0) await attempt(route, ip(signal, ...argv));
             continue;
           }

@@ -10,7 +10,7 @@ import { probeAnnotation } from "../probe/pod-probe.ts";
 import type { TunnelChoice, Votes } from "./tunnel-choice.ts";
 
 /** The node's votes as JSON. Also without votes, it shows that the node's release follows `network.routing`. */
-const votesAnnotation = "k8sd.io/tunnels";
+export const votesAnnotation = "k8sd.io/tunnels";
 
 /** While the node is alone, or the API server is away. */
 const retryMs = 2_000;

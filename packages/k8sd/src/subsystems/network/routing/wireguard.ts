@@ -22,23 +22,32 @@ export const encryptionPossible = "possible";
 
 export interface WireguardPeer {
   readonly publicKey: string;
-  /** Address of the node. */
-  readonly address: string;
-  /** Ranges of the node's Pods, the only addresses that it may use. */
-  readonly podCidrs: readonly string[];
+  /** Address of the node. Without one, WireGuard uses the source of the node's latest packet. */
+  readonly address?: string | undefined;
+  /** The only ranges and addresses that the node may use. */
+  readonly allowed: readonly string[];
+  /** Keeps the way through this node's NAT router open. */
+  readonly keepsAlive?: true;
 }
 
+/** Routers forget a UDP connection after 30 s. */
+const keepaliveSeconds = 10;
+
 /** Renders the file that `wg syncconf` reads. */
-export function renderWireguard(privateKey: string, peers: readonly WireguardPeer[]): string {
-  const sections = peers.map(({ publicKey, address, podCidrs }) => [
+export function renderWireguard(privateKey: string, peers: readonly WireguardPeer[], port = wireguardPort): string {
+  const sections = peers.map(({ publicKey, address, allowed, keepsAlive }) => [
     "[Peer]",
     `PublicKey = ${publicKey}`,
-    `Endpoint = ${hostPort(address, wireguardPort)}`,
-    `AllowedIPs = ${podCidrs.join(", ")}`,
+    ...(address === undefined ? [] : [`Endpoint = ${hostPort(address, wireguardPort)}`]),
+    `AllowedIPs = ${allowed.join(", ")}`,
+    ...(keepsAlive ? [`PersistentKeepalive = ${keepaliveSeconds}`] : []),
   ]);
-  const own = ["[Interface]", `PrivateKey = ${privateKey}`, `ListenPort = ${wireguardPort}`];
+  const own = ["[Interface]", `PrivateKey = ${privateKey}`, `ListenPort = ${port}`];
   return [own, ...sections].map((lines) => `${lines.join("\n")}\n`).join("\n");
 }
+
+/** Packet size of the interface in a network with this one. */
+export const wireguardMtu = (outer: number): number => Math.max(outer - overhead, smallestMtu);
 
 type Machine = Pick<Host, "run" | "paths">;
 
@@ -63,26 +72,24 @@ async function withConfig<T>(path: string, content: string, read: () => Promise<
 
 /**
  * Creates the interface, or corrects the one that exists. Keeps the sessions with other nodes.
- * @param end.mtu packet size of the nodes' network
+ * @param end.config default: keys and peers stay as they are
  */
 export async function ensureWireguardLink(
-  end: { readonly podCidrs: readonly string[]; readonly mtu: number; readonly config: string },
+  end: { readonly addresses: readonly string[]; readonly mtu: number; readonly config?: string },
   host: Machine,
   signal: AbortSignal,
 ): Promise<void> {
   const ip = (...argv: string[]) => host.run(["ip", ...argv], { signal });
-  const mtu = String(Math.max(end.mtu - overhead, smallestMtu));
   if (!(await hasWireguardLink(host))) await ip("link", "add", wireguardLink, "type", "wireguard");
   const { wireguardConfig: path } = host.paths;
-  await withConfig(path, end.config, () => host.run(["wg", "syncconf", wireguardLink, path], { signal }));
-  // Packets of the node itself need an address that other nodes accept from it. No Pod has the first one.
-  for (const podCidr of end.podCidrs) {
-    const [first = ""] = podCidr.split("/");
-    const own = first.includes(":") ? ["-6", `${first}/128`, "nodad"] : ["-4", `${first}/32`];
-    const [family = "", ...address] = own;
+  if (end.config !== undefined) {
+    await withConfig(path, end.config, () => host.run(["wg", "syncconf", wireguardLink, path], { signal }));
+  }
+  for (const own of end.addresses) {
+    const [family = "", ...address] = own.includes(":") ? ["-6", `${own}/128`, "nodad"] : ["-4", `${own}/32`];
     await ip(family, "address", "replace", ...address, "dev", wireguardLink);
   }
-  await ip("link", "set", "dev", wireguardLink, "mtu", mtu, "up");
+  await ip("link", "set", "dev", wireguardLink, "mtu", String(end.mtu), "up");
 }
 
 export async function removeWireguardLink(host: Pick<Host, "run">, signal: AbortSignal): Promise<void> {

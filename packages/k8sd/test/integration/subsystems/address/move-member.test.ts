@@ -72,7 +72,11 @@ async function serveElsewhere(address: string): Promise<void> {
 
 test("a new worker cannot join with an address that only another control plane has in its certificate", async () => {
   const tokens = { admission: one.admission, check: one.tokens.check };
-  const members = createMembers({ ...(await depsOf()), tokens, interfaces: () => [] } as unknown as MembersDeps);
+  const members = createMembers({
+    ...(await depsOf()),
+    tokens,
+    host: { interfaces: () => [] },
+  } as unknown as MembersDeps);
   await serveElsewhere("10.0.0.101");
   const { secret } = await one.tokens.create(anOrder(), root, signal());
   const at = { addresses: ["10.0.0.101"], "k8sd-address": "10.0.0.101:6400" };

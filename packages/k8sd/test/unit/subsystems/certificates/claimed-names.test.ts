@@ -33,6 +33,13 @@ describe("refuseForeignNames", () => {
     expect(() => refuseForeignNames(node(name, address), inUse)).toThrow(text);
   });
 
+  test("gives no worker an address in the Pod range, but renews for a worker behind NAT", () => {
+    const inUse = { config: { ...config, network: { "pod-cidr": "10.1.0.0/16" } }, members };
+    const home = node("home", "10.1.9.1");
+    expect(() => refuseForeignNames(home, inUse)).toThrow("10.1.9.1 is in the range of the cluster's Pods");
+    refuseForeignNames(home, { ...inUse, members: [...members, home] });
+  });
+
   test("renews for an address that another worker or a load balancer has too, but not a control plane", () => {
     const own = node("w1", "10.0.0.11");
     refuseForeignNames(own, { config, members: [...members, node("w3", "10.0.0.11")] });

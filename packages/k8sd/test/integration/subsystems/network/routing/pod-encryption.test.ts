@@ -11,8 +11,9 @@ import { wireguardPublicKey } from "../../../../../src/core/mesh/wireguard-key.t
 import { createNotices } from "../../../../../src/core/node/notices.ts";
 import type { KnownMember } from "../../../../../src/core/peers/roster.ts";
 import { generateKey } from "../../../../../src/core/pki/keys.ts";
-import { createPodEncryption, wireguardPeers } from "../../../../../src/subsystems/network/routing/pod-encryption.ts";
+import { createPodEncryption } from "../../../../../src/subsystems/network/routing/pod-encryption.ts";
 import { ensureWireguardLink, findWireguardObstacle } from "../../../../../src/subsystems/network/routing/wireguard.ts";
+import { wireguardPeers } from "../../../../../src/subsystems/network/routing/wireguard-peers.ts";
 
 let directory: string;
 beforeEach(async () => {
@@ -49,13 +50,9 @@ test("encrypted packets go to active and leaving nodes with Pods, at an address 
     aMember("n3", { id: "without-pods", podCidrs: [] }),
   ];
   const publicKey = wireguardPublicKey(meshKey(keys.n2).peerId);
-  expect(wireguardPeers("n1", ["fd00::1"], members)).toEqual([
-    { publicKey, address: "fd00::2", podCidrs: ["10.1.2.0/24", "fd01::200/120"] },
-  ]);
-  expect(wireguardPeers("n1", ["10.0.0.1", "fd00::1"], members).map(({ address }) => address)).toEqual([
-    "fd00::2",
-    "10.0.0.3",
-  ]);
+  const peersOf = (...own: string[]) => wireguardPeers({ selfId: "n1", own, members, encrypts: true });
+  expect(peersOf("fd00::1")).toEqual([{ publicKey, address: "fd00::2", allowed: ["10.1.2.0/24", "fd01::200/120"] }]);
+  expect(peersOf("10.0.0.1", "fd00::1").map(({ address }) => address)).toEqual(["fd00::2", "10.0.0.3"]);
 });
 
 test("WireGuard gets the other nodes, the packet size and an address, and no key stays on the disk", async () => {
@@ -77,6 +74,8 @@ test("WireGuard gets the other nodes, the packet size and an address, and no key
     host: { run, paths },
     notices,
     nodeKey: keys.n1,
+    nat: () => undefined,
+    dialedAddress: () => undefined,
     isWanted: () => isWanted,
     spec: () => ({
       addresses: ["10.0.0.1"],
@@ -135,7 +134,7 @@ case $3 in ${join(directory, allowed)}/*) read -r line <"$3" ;; *) echo "fopen: 
 
 test("wg gets its configuration where AppArmor lets it read, and nothing stays there", async () => {
   const host = await machineWith({ wg: confinedWg("etc/wireguard") });
-  const end = { podCidrs: ["10.1.1.0/24"], mtu: 1500, config: "[Interface]\n" };
+  const end = { addresses: ["10.1.1.0"], mtu: 1500, config: "[Interface]\n" };
   expect(await findWireguardObstacle(host, signal)).toBeUndefined();
   await ensureWireguardLink(end, host, signal);
   expect(await readdir(join(directory, "etc"))).toEqual([]);

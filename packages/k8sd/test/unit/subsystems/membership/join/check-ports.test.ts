@@ -35,6 +35,16 @@ describe("ports that a firewall closes on a joining node", () => {
     expect(await check("worker", closed())).toEqual([]);
   });
 
+  test("name --behind-nat only for a worker whose address is translated too", async () => {
+    const request = { role: "worker", addresses: ["10.0.0.2"] } as ReserveRequest;
+    const from = (source: string) => {
+      const ask = async () => ({ ...(await closed([6401, "k8sd, membership"], [10_250, "kubelet"])()), source });
+      return checkPorts({ ask } as unknown as PeerClient, request, signal);
+    };
+    await expect(from("203.0.113.20")).rejects.toMatchObject({ remedy: expect.stringContaining("--behind-nat") });
+    expect(await from("10.0.0.2")).toEqual([expect.stringContaining("a firewall closes TCP ports")]);
+  });
+
   test("are not confused with the mesh of a control plane that was the only member for a moment", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");

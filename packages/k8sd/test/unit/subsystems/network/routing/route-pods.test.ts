@@ -36,7 +36,7 @@ function routesOfN1(given: Pick<RoutesDeps, "run" | "members"> & Partial<RoutesD
   };
   const choice = createTunnelChoice("n1", { ...deps, changed: () => {}, now: () => 0 });
   if (isKnown) choice.see(new Map(deps.members().map(({ name }) => [name, {}])));
-  return routePods("n1", { ...deps, choice });
+  return routePods("n1", { ...deps, choice, nat: () => undefined });
 }
 
 /** A machine with the routes and interfaces that `ip` prints, which records the other commands. */
