@@ -6,6 +6,7 @@ import type { Subsystem } from "../../core/subsystem.ts";
 import type { Recovery } from "../recovery/api.ts";
 import { createAddressExecutors } from "./executors.ts";
 import { followAddress } from "./follow-address.ts";
+import { holdAddress } from "./hold-address.ts";
 import { createMoves } from "./move-member.ts";
 import { setAddressOperation } from "./plan.ts";
 import { reconnectServices } from "./reconnect-services.ts";
@@ -25,7 +26,11 @@ export function createAddress(core: Core, uses: { readonly recovery: Recovery })
         executors: createAddressExecutors(core),
       }),
     ],
-    controllers: [followAddress(core, own.start), reconnectServices(core, () => readSockets("tcp", "connected"))],
+    controllers: [
+      followAddress(core, own.start),
+      holdAddress(core),
+      reconnectServices(core, () => readSockets("tcp", "connected")),
+    ],
     memberControllers: ({ node, isControlPlane, datastore }) => [
       isControlPlane && reportOwnAddress(node, core),
       isControlPlane &&

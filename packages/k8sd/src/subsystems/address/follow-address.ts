@@ -1,12 +1,13 @@
 import { randomUUID } from "node:crypto";
 import type { Logger } from "pino";
 import type { Host } from "../../core/host/host.ts";
-import type { Notices } from "../../core/node/notices.ts";
+import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { Home, LocalNode, Self } from "../../core/node/record.ts";
 import type { IdentityStore } from "../../core/node-db/identity.ts";
 import { systemActor } from "../../core/node-db/record-audit.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { homeOf, missingAddress, newAddress } from "./choose-new-address.ts";
+import { heldAddresses, realInterfaces } from "./hold-address.ts";
 import type { SetAddress } from "./set-address.ts";
 
 export interface FollowAddressDeps {
@@ -44,15 +45,14 @@ export function followAddress(deps: FollowAddressDeps, start: SetAddress["start"
     await start(address, randomUUID(), timeoutMs, systemActor, home)?.result;
   }
 
-  /** @returns true when the node has its address and hostname */
+  /** @returns true when the node has its address and hostname, or holds its address */
   async function check(self: Self, signal: AbortSignal): Promise<boolean> {
     const { spec, home } = self.node;
-    const interfaces = host.interfaces();
+    const all = host.interfaces();
+    const interfaces = realInterfaces(all);
     const missing = missingAddress(self.node, interfaces);
-    deps.notices.set(
-      "AddressPresent",
-      missing === undefined ? undefined : { reason: "AddressMissing", message: missing },
-    );
+    const isHeld = heldAddresses(all).includes(spec.addresses[0] ?? "");
+    deps.notices.set("AddressPresent", missing === undefined ? undefined : missingNotice(missing, isHeld));
     const [routes, names] =
       missing === undefined ? [[], []] : await Promise.all([defaultRoutes(host, signal), links(host, signal)]);
     const found = newAddress(self.node, interfaces, routes, names);
@@ -72,7 +72,7 @@ export function followAddress(deps: FollowAddressDeps, start: SetAddress["start"
       return false;
     }
     seen = undefined;
-    if (missing !== undefined) return false;
+    if (missing !== undefined) return isHeld;
     const now = home ?? homeOf(spec.addresses, interfaces);
     if (home === undefined && now !== undefined) {
       identity.commit({ ...self, node: { ...self.node, home: now } }, deps.now());
@@ -89,6 +89,11 @@ export function followAddress(deps: FollowAddressDeps, start: SetAddress["start"
       return self === undefined || (await check(self, signal)) ? settledMs : unsettledMs;
     },
   };
+}
+
+function missingNotice(message: string, isHeld: boolean): Notice {
+  if (!isHeld) return { reason: "AddressMissing", message };
+  return { reason: "Offline", message: `this node works offline: ${message}`, harmless: true };
 }
 
 /** Names of all interfaces. Node.js lists only those that are up and have an address. */

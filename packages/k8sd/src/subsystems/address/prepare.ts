@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
+import { AppError } from "@k8sd/lib/app-error.ts";
+import { isLoopback } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../core/components/component.ts";
 import { defaultPort, nodeIps, parseAddress } from "../../core/config/choose-node-address.ts";
 import { readPublicAddress } from "../../core/config/public-address.ts";
@@ -21,6 +23,17 @@ export function movedInput(
 ): LocalNode | undefined {
   const interfaces = host.interfaces();
   const requested = parseAddress(text, interfaces);
+  if (before.kubernetes && isLoopback(requested.ip) && requested.ip !== before.addresses[0]) {
+    throw new AppError(
+      "invalid",
+      `cannot move the node to ${requested.ip}: Pods cannot reach the API server at a loopback address`,
+      {
+        field: "address",
+        remedy:
+          "Use the address of a network interface. A single node keeps its address by itself while the machine is offline.",
+      },
+    );
+  }
   const port = namesPort(text) ? requested.port : (splitHostPort(before.spec.k8sdAddress)?.port ?? defaultPort);
   const addresses = nodeIps(requested.ip, interfaces);
   const k8sdAddress = hostPort(requested.ip, port);
