@@ -105,8 +105,9 @@ describe.skipIf(reason !== undefined)("a control plane behind 1:1 NAT", () => {
   });
 
   test("keeps it through a restore", async () => {
-    await output(cp, "snapshot", "save", "/root/saved");
-    await output(cp, "snapshot", "restore", "/root/saved", "--yes");
+    await output(cp, "snapshot", "key", "--out", "/root/key");
+    await output(cp, "snapshot", "save", "--directory", "/root/saved");
+    await cp.run("sh", "-c", "k8s snapshot restore /root/saved/* --key-file /root/key --yes");
     await becomesReady(cp);
     expect(await statusText(cp)).toContain(`(${publicName})`);
     expect(await apiServerNames(cp)).toContain(`DNS:${publicName}`);
