@@ -47,6 +47,8 @@ describe.skipIf(reason !== undefined)("a single node without a link", () => {
   test("keeps DNS, Services and exec working after a boot, without a default route", async () => {
     await host.writeFile("/etc/systemd/system/unplug.service", unit);
     await host.run("systemctl", "enable", "unplug");
+    // NetworkManager and DHCP clients leave no name servers.
+    await host.writeFile("/etc/resolv.conf", "");
     await host.powerOff();
     await host.boot();
     await waitForDaemon(host);

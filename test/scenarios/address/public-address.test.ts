@@ -97,7 +97,7 @@ describe.skipIf(reason !== undefined)("a control plane behind 1:1 NAT", () => {
     await output(cp, "refresh-certs", "--expires-in", "1y");
     expect(await apiServerNames(cp)).toContain(`DNS:${publicName}`);
     expect(await apiServerNames(cp)).not.toContain(publicIp);
-    await expect.poll(() => proxyFile(far), patience).toMatchObject({ fallbacks: [`${publicName}:6443`] });
+    await expect.poll(() => statusText(far), patience).toContain(`(${publicName})   alive`);
     await far.run("systemctl", "restart", "k8sd");
     await waitForDaemon(far);
     await becomesReady(far);

@@ -76,6 +76,7 @@ export interface MemberTable {
   set(entry: Entry, state: LivenessState, incarnation: number, now: number): void;
   /** All other nodes that are neither dead, nor left, nor silent in their grace period. */
   live(): readonly NodeId[];
+  /** Also those that have left: a node that returns cannot call the nodes behind NAT, so they have to look for it. */
   dead(): readonly NodeId[];
   /** The next live node on each of the rings. */
   neighbours(rings: number): readonly NodeId[];
@@ -165,7 +166,7 @@ export function createMemberTable(self: NodeId): MemberTable {
         rings,
       ),
     dead: () => {
-      dead ??= others(({ state }) => state === "dead");
+      dead ??= others(({ state }) => state === "dead" || state === "left");
       return dead;
     },
   };

@@ -109,7 +109,7 @@ export function createProber(options: DetectorOptions, deps: ProberDeps): Prober
       asked: 0,
       cancel: timers.after(direct, () => {
         // A dead node needs no indirect probes, because the result accuses no one.
-        const dead = table.get(target)?.state === "dead";
+        const dead = table.dead().includes(target);
         const others = dead ? [] : deps.helpersFor(target);
         const helpers = sampleConnected(others, options.indirectProbes, sender, random);
         running.asked = helpers.length;

@@ -169,7 +169,11 @@ export function prepareRebuild(
   const pki = withoutOutdated(managedPki(saved.secrets.pki), now);
   // The stored configuration has all defaults.
   const parts = { name: order.name, addresses, config: config as ResolvedClusterConfig };
-  const { certificates: _files, ...nodeConfig } = fromJoin({});
+  // A public address moves with the name, so workers in other networks find the new machine.
+  const former = saved.members.find(
+    ({ name, role, state }) => name === order.name && role === "control-plane" && state === "active",
+  );
+  const { certificates: _files, ...nodeConfig } = fromJoin({ "public-address": former?.publicAddress ?? "" });
   const input = describeNode(
     {
       ...parts,
