@@ -27,12 +27,13 @@ import { createOtherPodProbes } from "./probe/other-nodes.ts";
 import { createWaysReview } from "./probe/review-ways.ts";
 import { enableForwarding } from "./routing/enable-forwarding.ts";
 import { filterTunnels } from "./routing/filter-tunnels.ts";
+import { followTunnelVotes } from "./routing/follow-tunnel-votes.ts";
 import { hasBrokenOffloads } from "./routing/offloads.ts";
 import { createPodEncryption, type PodEncryption } from "./routing/pod-encryption.ts";
+import { publishTunnelVotes } from "./routing/publish-tunnel-votes.ts";
 import { readKernelRoutes, routePods, wantedRoutes } from "./routing/route-pods.ts";
 import { routeServices } from "./routing/route-services.ts";
 import { createTunnelChoice } from "./routing/tunnel-choice.ts";
-import { followTunnelVotes, publishTunnelVotes } from "./routing/tunnel-votes.ts";
 import { encryptionPossible, findWireguardObstacle } from "./routing/wireguard.ts";
 import { wakeable } from "./wakeable.ts";
 
