@@ -144,6 +144,7 @@ describe.skipIf(reason !== undefined)("two nodes on a switch that drops packets 
   });
 
   test("follow network.routing in both directions", async () => {
+    await setSwitch();
     await setRouting("direct");
     await expect.poll(links, soon).toEqual(direct);
     await expect

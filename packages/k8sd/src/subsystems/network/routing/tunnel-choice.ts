@@ -141,6 +141,8 @@ export function createTunnelChoice(selfId: string, { members, mode, tunnelPort, 
       if (pair.route?.way === way) return;
       pair.route = { way, since: now() };
       changed("ways");
+      // `network.routing=direct` ends the votes, also when it lasts only a moment.
+      changed("votes");
     },
 
     /** Records why the route to a Pod range could not be written. */
