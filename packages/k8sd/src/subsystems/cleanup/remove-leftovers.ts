@@ -8,6 +8,7 @@ import { podShutdownFile } from "../../core/components/pod-shutdown.ts";
 import { removePods } from "../../core/components/runtime-pods.ts";
 import { podNamespaces, removeContainers, removeNamespace } from "../../core/host/containers.ts";
 import { tryIptables } from "../../core/host/firewall-backend.ts";
+import { holdingLink } from "../../core/host/holding-link.ts";
 import type { Host } from "../../core/host/host.ts";
 import { removeNetworkManagerConfig } from "../network/cni/configure-network-manager.ts";
 import { removeFirewalldPolicies } from "../network/firewall/configure-firewalld.ts";
@@ -84,9 +85,9 @@ async function removeCniConfig({ paths }: Cleaned): Promise<void> {
   if (!isOtherNetwork(await readTextOrEmpty(path))) await removeFile(path);
 }
 
-/** Removes the routes to the Pods of other nodes, and the tunnels. */
+/** Removes the routes to the Pods of other nodes, the tunnels, and the address of an offline node. */
 async function cleanRoutes(host: Cleaned, signal: AbortSignal): Promise<void> {
-  for (const name of [...Object.values(tunnelLinks), wireguardLink]) {
+  for (const name of [...Object.values(tunnelLinks), wireguardLink, holdingLink]) {
     await host.run(["ip", "link", "delete", name], { signal, okExitCodes: [1] });
   }
   await removeNodeRules(host, signal);
