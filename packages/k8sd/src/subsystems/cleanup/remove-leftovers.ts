@@ -91,6 +91,8 @@ async function cleanRoutes(host: Cleaned, signal: AbortSignal): Promise<void> {
     await host.run(["ip", "link", "delete", name], { signal, okExitCodes: [1] });
   }
   await removeNodeRules(host, signal);
+  // A killed k8sd may have left the file, which contains a key.
+  await removeFile(host.paths.wireguardConfig);
   for (const family of ["-4", "-6"]) {
     // Fails without kernel support for the IP family; then there are no routes.
     await host.run(["ip", family, "route", "flush", "proto", routeProtocol], { signal, okExitCodes: [1, 2] });
