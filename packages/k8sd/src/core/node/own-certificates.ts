@@ -91,7 +91,10 @@ export async function keptNames(node: LocalNode, row: CertificateRow): Promise<S
 }
 
 export function withoutRemoved({ config }: LocalNode, names: SubjectAltNames): SubjectAltNames {
-  const removed = readSans(config.apiserver["removed-sans"] ?? [], "removed-sans");
+  return without(names, readSans(config.apiserver["removed-sans"] ?? [], "removed-sans"));
+}
+
+function without(names: SubjectAltNames, removed: SubjectAltNames): SubjectAltNames {
   return {
     dns: names.dns.filter((name) => !removed.dns.includes(name)),
     ip: names.ip.filter((ip) => !removed.ip.includes(ip)),
@@ -165,6 +168,8 @@ export interface RenewOptions {
   readonly lifetimeMs?: number | undefined;
   /** Also the `keptNames`, in addition to those of the node. */
   readonly keepsNames?: boolean;
+  /** The node before a change of its addresses. Its own names are not kept. */
+  readonly former?: LocalNode;
   /** Default: the keys stay. */
   readonly newKeys?: boolean;
   readonly restart?: boolean;
@@ -179,6 +184,7 @@ export async function renewOwn(
     rows = addressRows(node),
     lifetimeMs = lifetimes.leaf,
     keepsNames = false,
+    former,
     newKeys = false,
     restart = false,
   }: RenewOptions = {},
@@ -197,7 +203,8 @@ export async function renewOwn(
     // A deleted certificate comes back with a new key.
     if (pair === undefined && !newKeys) continue;
     const own = row.names(identity, node.spec.role);
-    const further = keepsNames ? await keptNames(node, row) : noNames;
+    const outdated = former === undefined ? noNames : row.names(nodeIdentityOf(former), former.spec.role);
+    const further = keepsNames ? without(await keptNames(node, row), outdated) : noNames;
     const key =
       newKeys || pair === undefined ? generateKey() : readPrivateKey(pair.key, certificateFile(node, row, "key"));
     const leaf = issueCertificate(

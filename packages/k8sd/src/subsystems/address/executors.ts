@@ -48,12 +48,12 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
       });
     }
     const secrets = await readClusterSecrets(host.paths, await deps.seal());
-    const renewed = await renewOwn(input, secrets, new Date(deps.now()));
+    const renewed = await renewOwn(input, secrets, new Date(deps.now()), { keepsNames: true, former: before });
     const foreign = renewed.foreign.map(({ title }) => title);
     if (foreign.length > 0) {
-      const note = `these have the old address until you replace them: ${foreign.join(", ")}`;
+      const note = `these lack the new address until you replace them: ${foreign.join(", ")}`;
       context.progress({ done: 0, of: 1, note });
-      log.warn({ foreign }, "Certificates of external CAs still have the old address");
+      log.warn({ foreign }, "Certificates of external CAs lack the new address");
     }
     return renewed.files;
   }

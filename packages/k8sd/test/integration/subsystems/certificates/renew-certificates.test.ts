@@ -274,6 +274,22 @@ describe("a control plane", () => {
     expect(notices.all()).toEqual([]);
   });
 
+  test("keeps the names that only a certificate has when the node's address changes", async () => {
+    const secrets = await readClusterSecrets(host.paths, await createSealFile(host.paths.sealKey)());
+    const at = (publicAddress: string) => ({ ...node, spec: { ...node.spec, publicAddress } });
+    const renew = async (to: LocalNode, former?: LocalNode) => {
+      const { files, pki } = await renewOwn(to, secrets, new Date(start), former && { keepsNames: true, former });
+      for (const { path, content } of files) await writeFile(path, content);
+      return readFacts(pki["apiserver-crt"] ?? "", "apiserver").dns;
+    };
+    await renew(at("supplied.example"));
+    expect(await renew(at("old.example"), node)).toContain("old.example");
+    const names = await renew(at("new.example"), at("old.example"));
+    expect(names).toContain("supplied.example");
+    expect(names).toContain("new.example");
+    expect(names).not.toContain("old.example");
+  });
+
   test("tells why it cannot renew, and tries again", async () => {
     await rm(host.paths.clusterSecrets);
     now = start + 200 * day;
