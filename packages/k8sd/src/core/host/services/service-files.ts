@@ -13,7 +13,6 @@ import { parseEnv, updateEnv, validateEnv } from "./env-file.ts";
 import { contentOfFile, formsOfFile, hasSameContent } from "./file-content.ts";
 import { fitToManualArgs } from "./manual-args.ts";
 import { type Edit, eitherOf, keepEdits, replaceEdits, type Settings, type Written, without } from "./manual-edits.ts";
-import { proxiedSchemes } from "./proxy.ts";
 
 /** The files that a service reads when it starts. */
 export interface ServiceFilesSpec {
@@ -143,11 +142,8 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
   const writeApplied = (name: string, applied: Applied): Promise<void> =>
     writeFileAtomic({ path: appliedPath(name), content: JSON.stringify(storedForm(applied)), mode: 0o600 });
 
-  async function writeNoProxy({ name, noProxy }: ServiceFilesSpec, withOthers: boolean): Promise<void> {
+  async function writeNoProxy({ name, noProxy }: ServiceFilesSpec): Promise<void> {
     if (noProxy === undefined) return;
-    // An upgrade alone adds no file to a node without a proxy.
-    if (!withOthers && !(await exists(noProxyPath(name))) && (await proxiedSchemes(paths.args, name)).length === 0)
-      return;
     await writeFileIfChanged({ path: noProxyPath(name), content: `${noProxy.join(",")}\n`, mode: 0o600 });
   }
 
@@ -272,11 +268,12 @@ export function createServiceFiles(paths: Pick<Paths, "args" | "appliedArgs" | "
       }
       for (const file of changes) await writeFileAtomic(file);
       if (changes.length > 0 || !isDeepStrictEqual(applied, next)) await writeApplied(spec.name, next);
-      await writeNoProxy(spec, changes.length > 0);
+      await writeNoProxy(spec);
       return changes.length > 0 ? "changed" : "unchanged";
     },
 
     adopt: async (spec) => {
+      await writeNoProxy(spec);
       const recorded = await adoptFormerPaths(spec);
       const applied = { ...recorded, files: withAllForms(recorded.files, spec.files) };
       const complete = (record: Written, values: Settings): Written =>

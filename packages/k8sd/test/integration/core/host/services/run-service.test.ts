@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { execa } from "execa";
-import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { parseArgs, updateArgs } from "../../../../../src/core/host/services/args-file.ts";
 import { createServiceFiles } from "../../../../../src/core/host/services/service-files.ts";
@@ -227,22 +227,18 @@ describe("run-service", () => {
       expect(await exceptionsOf("kube-apiserver", { HTTPS_PROXY: proxy })).toContain(",a.example:2379,b:2379,");
     });
 
-    test("adds only the cluster's ranges for containerd, which an upgrade records only with a proxy", async () => {
-      for (const name of ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"]) vi.stubEnv(name, "");
-      onTestFinished(() => void vi.unstubAllEnvs());
+    test("adds only the cluster's ranges for containerd, which an upgrade records without a restart", async () => {
       const [args, appliedArgs] = [join(common, "args"), join(common, "lock/applied-args")];
       const files = createServiceFiles({ args, appliedArgs, startedArgs: join(common, "lock/started-args") });
       const earlier = { name: "containerd", args: {}, env: {}, files: [] };
       const spec = { ...earlier, noProxy: ["10.1.0.0/16", "10.152.183.0/24"] };
       await files.apply(earlier, "keep");
-      expect(await files.apply(spec, "keep")).toBe("unchanged");
-      expect(await readdir(appliedArgs)).toEqual(["containerd.json"]);
+      await files.adopt(spec);
       expect((await files.preview(spec, "keep")).paths).toEqual([]);
-      expect(await exceptionsOf("containerd", { HTTPS_PROXY: proxy })).toBe(".svc,.cluster.local");
-
-      await writeFile(join(args, "containerd-env"), `HTTPS_PROXY=${proxy}\n`);
+      expect(await exceptionsOf("containerd", { HTTPS_PROXY: proxy })).toBe(
+        "10.1.0.0/16,10.152.183.0/24,.svc,.cluster.local",
+      );
       expect(await files.apply(spec, "keep")).toBe("unchanged");
-      expect(await exceptionsOf("containerd", {})).toBe("10.1.0.0/16,10.152.183.0/24,.svc,.cluster.local");
       await files.remove("containerd");
       expect(await readdir(appliedArgs)).toEqual([]);
     });
