@@ -52,6 +52,11 @@ export async function removeFirewalldPolicies(host: Machine, signal: AbortSignal
     // firewalld keeps a copy of a file that it rewrites.
     await removeFile(`${fileOf(name, host)}.old`);
   }
+  // A broken firewalld must not keep the node from leaving. Its next reload drops the policies.
+  await unloadPolicies(host, signal).catch(() => signal.throwIfAborted());
+}
+
+async function unloadPolicies(host: Machine, signal: AbortSignal): Promise<void> {
   const loaded = (await loadedPolicies(host, signal)) ?? [];
   if (loaded.length === 0 || (await reloadWithoutLoss(host, signal))) return;
   // Only a reload deletes a policy, but one without a zone has no effect.
@@ -86,7 +91,15 @@ async function reloadWithoutLoss(host: Machine, signal: AbortSignal): Promise<bo
   const ask = async (...argv: string[]): Promise<string> =>
     (await host.run(["firewall-cmd", ...argv], { signal, timeoutMs: 120_000 })).stdout;
   const defaultZone = (await ask("--get-default-zone")).trim();
-  for (const query of [["--list-all-zones"], ["--list-all-policies"], ["--direct", "--get-all-rules"]]) {
+  const ipsets = (await ask("--get-ipsets")).split(/\s+/).filter((name) => name !== "");
+  const queries = [
+    ["--list-all-zones"],
+    ["--list-all-policies"],
+    ["--get-ipsets"],
+    ...ipsets.map((name) => [`--ipset=${name}`, "--get-entries"]),
+    ...["rules", "chains", "passthroughs"].map((kind) => ["--direct", `--get-all-${kind}`]),
+  ];
+  for (const query of queries) {
     const [running, saved] = await Promise.all([ask(...query), ask("--permanent", ...query)]);
     if (settingsIn(running, defaultZone) !== settingsIn(saved, defaultZone)) return false;
   }
