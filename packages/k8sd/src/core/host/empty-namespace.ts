@@ -28,7 +28,8 @@ export async function tryInEmptyNamespace(
     if (exitCode === 0) return undefined;
     const lines = stderr.split("\n").map((line) => line.trim());
     const reason = lines.find((line) => line !== "" && !/^(# )?warning:/i.test(line)) ?? `exit code ${exitCode}`;
-    if (reason.includes("unshare failed")) return { kind: "untried", reason };
+    // The lock of iptables-legacy is a file, which all namespaces share.
+    if (/unshare failed|xtables lock/.test(reason)) return { kind: "untried", reason };
     return { kind: exitCode === notFound ? "missing" : "refused", reason };
   } catch (error) {
     options.signal.throwIfAborted();
