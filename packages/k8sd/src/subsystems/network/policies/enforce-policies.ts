@@ -196,8 +196,7 @@ function withLinks(pod: PolicyPod, links: readonly PodLink[] | undefined): Polic
 }
 
 function noticeOf({ refused, broadcasts }: Unapplied): Notice | undefined {
-  if (refused.length > 0) return refusedNotice(refused);
-  if (broadcasts === undefined) return undefined;
+  if (broadcasts === undefined) return refused.length > 0 ? refusedNotice(refused) : undefined;
   const message = `On this node, NetworkPolicies do not apply to the broadcasts that Pods receive: ${broadcasts}`;
   return { reason: "BroadcastsPass", message };
 }
@@ -209,5 +208,6 @@ function notApplied(explanation: string): Notice {
 function refusedNotice(refused: readonly RefusedPolicy[]): Notice {
   const list = excerpt(refused.map(({ name, reason }) => `${name} (${excerpt(reason, 200)})`).join(", "));
   const message = `On this node, these NetworkPolicies allow nothing, because their rules cannot be applied: ${list}. Change them. All others are in effect.`;
-  return { reason: "PolicyRefused", message };
+  // The Pods stay isolated, and the author of one policy must not be able to make nodes unready.
+  return { reason: "PolicyRefused", message, harmless: true };
 }

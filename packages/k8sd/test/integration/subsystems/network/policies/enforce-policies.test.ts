@@ -169,7 +169,7 @@ test("a policy that is refused allows nothing and does not keep the others from 
   });
   await expect.poll(() => written.at(-1)).toContain("tcp dport 80 accept");
   expect(written.at(-1)).toContain("10.1.0.5 : goto");
-  await expect.poll(faults).toEqual(["PolicyRefused"]);
+  await expect.poll(() => notices.all()).toMatchObject([{ reason: "PolicyRefused", harmless: true }]);
   expect(notices.all()[0]?.message).toContain("default/odd (value out of range)");
   notices.clear();
 });
