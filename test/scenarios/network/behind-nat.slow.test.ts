@@ -189,7 +189,6 @@ describe.skipIf(reason !== undefined)("a control plane behind 1:1 NAT and two wo
         .poll(() => statusText(w1), soon)
         .toContain("Let UDP packets pass from this node to port 51871 of n1");
       await expect.poll(() => statusText(n1), soon).toContain("WireGuard does not reach w1");
-      console.log(await statusText(w1), await statusText(n1));
     } finally {
       await router.blockUdp(false);
     }

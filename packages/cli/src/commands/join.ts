@@ -13,6 +13,7 @@ interface Options extends CommonOptions {
   readonly name?: string;
   readonly address?: string;
   readonly publicAddress?: string;
+  readonly behindNat?: boolean;
 }
 
 /** The command of MicroK8s, beside `join-cluster`. Its exit codes are those of MicroK8s. */
@@ -26,7 +27,8 @@ export function joinCommand(deps: CliDeps): Command {
     .option("--file <path>", "path to the YAML file containing your custom node configuration, - for stdin")
     .option("--name <name>", "node name, defaults to hostname")
     .option("--address <address>", "address of this node or CIDR to find it in, defaults to the node IP address")
-    .option("--public-address <address>", "IP address or DNS name at which other networks reach this node");
+    .option("--public-address <address>", "IP address or DNS name at which other networks reach this node")
+    .option("--behind-nat", "join a worker that other nodes cannot connect to, through WireGuard");
   timeoutFlag(command, "5m");
   return command.action(async (text: string, options: Options) => {
     const connection = parseConnection(text);
