@@ -227,6 +227,14 @@ describe.skipIf(reason !== undefined)("a control plane behind 1:1 NAT and two wo
     await expect.poll(() => curl(w1, `https://${n2.address}:10250/`, "--interface", "10.1.1.1"), soon).not.toBe("");
   });
 
+  test("it still does when the cluster encrypts all packets", async () => {
+    await expect.poll(() => k8s(n1, ["set", "network.encryption=wireguard"]), soon).toMatchObject({ exitCode: 0 });
+    const way = async () => (await n2.run("ip", "route", "get", pod("w2"))).stdout;
+    await expect.poll(way, soon).toContain("dev k8sd-wireguard");
+    await reaches(n2, "w2");
+    await reaches(w1, "w2");
+  });
+
   test("the workers reach each other through another control plane when the first one dies", async () => {
     await n2.run("k8s", "set-address", "--public-address", "203.0.113.12");
     for (const host of [w1, w2]) {
