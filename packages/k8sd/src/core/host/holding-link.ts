@@ -1,2 +1,2 @@
-/** Has the addresses of a single node while the machine is offline. An empty bridge, because not every kernel has `dummy`. */
+/** Has the addresses of a single node while the machine is offline. */
 export const holdingLink = "k8sd-offline";

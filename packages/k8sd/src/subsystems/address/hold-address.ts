@@ -17,6 +17,7 @@ export interface HoldAddressDeps {
   readonly log: Pick<Logger, "info">;
 }
 
+const peerLink = `${holdingLink}-p`;
 const periodMs = 5_000;
 /** Short, so that the address is free before a DHCP client asks for one. */
 const holdingMs = 500;
@@ -59,7 +60,9 @@ export function holdAddress({ host, active, members, log }: HoldAddressDeps): Co
     // New Pods get the MTU of the interface with the node's address.
     const mtu = (await read(nic, "mtu")) || "1500";
     const commands = [
-      `link add ${holdingLink} mtu ${mtu} type bridge`,
+      // Not every kernel has `dummy`, and an empty bridge loses its carrier when udev sets its MAC address.
+      `link add ${holdingLink} mtu ${mtu} type veth peer name ${peerLink} mtu ${mtu}`,
+      `link set ${peerLink} up`,
       ...addresses.map(
         (address) => `address add ${address} dev ${holdingLink}${address.includes(":") ? " nodad" : ""}`,
       ),
