@@ -30,8 +30,25 @@ describe("the trial of offloads", () => {
     expect(state).toBe(after);
   });
 
+  test("continues after a restart of k8sd", async () => {
+    const link = { state: "on", alias: "" };
+    const run: Host["run"] = async (argv) => {
+      if (argv.includes("-K")) link.state = argv.at(-1) ?? "";
+      if (argv.includes("alias")) link.alias = argv.at(-1) ?? "";
+      return { exitCode: 0, stdout: `alias ${link.alias}\ntx-checksum-ip-generic: ${link.state}\n`, stderr: "" };
+    };
+    const start = () => createOffloadTrial("k8sd-vxlan4", { run }, log);
+    await start().follow(failure, async () => [], signal);
+    expect(link.state).toBe("off");
+    await start().follow({ reached: targets, lost: [] }, async () => [], signal);
+    expect(link).toEqual({ state: "on", alias: "" });
+  });
+
   test("asks for ethtool when it is missing", async () => {
-    const run = () => Promise.reject(new AppError("not-found", "cannot run ethtool"));
+    const run: Host["run"] = async ([program]) => {
+      if (program === "ethtool") throw new AppError("not-found", "cannot run ethtool");
+      return { exitCode: 0, stdout: "", stderr: "" };
+    };
     const trial = createOffloadTrial("k8sd-vxlan4", { run }, log);
     await trial.follow(failure, async () => [], signal);
     expect(trial.advice()).toContain("install ethtool");
