@@ -1,14 +1,15 @@
 import { AppError } from "@k8sd/lib/app-error.ts";
+import { excerpt } from "@k8sd/lib/excerpt.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { nodes } from "../../../core/kube/resources.ts";
-import { isBehindNat } from "../../../core/ledger/behind-nat.ts";
+import { isBehindNat, relaysOf } from "../../../core/ledger/behind-nat.ts";
 import { podCidrsOf, runsPods } from "../../../core/ledger/member-facts.ts";
 import type { Claim, MemberRecord } from "../../../core/ledger/records.ts";
 import { votesAnnotation } from "../../network/routing/tunnel-votes.ts";
-import { findWireguardObstacle } from "../../network/routing/wireguard.ts";
+import { encryptionAnnotation, encryptionPossible, findWireguardObstacle } from "../../network/routing/wireguard.ts";
 
 export interface NatCheckDeps {
   readonly host: Pick<Host, "run" | "paths">;
@@ -39,16 +40,22 @@ export async function refuseNat(
     const reason = "a worker behind NAT needs k8sd's own Pod network";
     throw refusal(reason, "Connect the nodes with a VPN, and join without --behind-nat.");
   }
+  const lacksWireguard = (where: string, obstacle: string) =>
+    refusal(
+      `a worker behind NAT needs WireGuard on ${where}, but ${obstacle}`,
+      "Install what is missing on all control planes, and try again after half a minute.",
+    );
   const obstacle = await findWireguardObstacle(deps.host, signal);
-  if (obstacle !== undefined) {
-    const reason = `a worker behind NAT needs WireGuard on the control plane, but ${obstacle}`;
-    throw refusal(reason, "Install what is missing on all control planes.");
+  if (obstacle !== undefined) throw lacksWireguard("the control plane", obstacle);
+  const { items } = await kube.list(nodes, { signal: withDeadline(signal, kubernetesMs) });
+  const annotationsOf = (name: string) => items.find(({ metadata }) => metadata?.name === name)?.metadata?.annotations;
+  for (const { name } of relaysOf(members)) {
+    const told = annotationsOf(name)?.[encryptionAnnotation];
+    if (told && told !== encryptionPossible) throw lacksWireguard(name, excerpt(told));
   }
   // The ledger has a worker's versions only from its join. Nodes that know relays also vote on tunnels.
-  const { items } = await kube.list(nodes, { signal: withDeadline(signal, kubernetesMs) });
-  const votes = (name: string) => items.find(({ metadata }) => metadata?.name === name)?.metadata?.annotations;
   const earlier = others.filter(
-    ({ name, versions }) => versions.nat === undefined && votes(name)?.[votesAnnotation] === undefined,
+    ({ name, versions }) => versions.nat === undefined && annotationsOf(name)?.[votesAnnotation] === undefined,
   );
   if (earlier.length === 0) return;
   const reason = `the k8sd of ${earlier.map(({ name }) => name).join(", ")} cannot reach a worker behind NAT`;
