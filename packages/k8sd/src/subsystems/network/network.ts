@@ -4,6 +4,7 @@ import { isEncrypted } from "../../core/config/encryption.ts";
 import { routingMode } from "../../core/config/routing.ts";
 import { tunnelPort } from "../../core/config/tunnel-port.ts";
 import type { Core } from "../../core/core.ts";
+import { isBehindNat } from "../../core/ledger/behind-nat.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
@@ -125,8 +126,11 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       member.afterApiServer(followTunnelVotes(votes, member.kubeAs("proxy"))),
       publishVotes,
       ...(behindNat ? [routeToNodes(spec, natDeps), watchRelays(natDeps)] : []),
-      ...(member.isControlPlane ? [relayWorkers({ ...natDeps, openKubelet: core.mesh.openKubelet })] : []),
-      filterTunnels({ host, notices, members, tunnelPort: port }),
+      ...(member.isControlPlane
+        ? [relayWorkers({ ...natDeps, tunnelPort: port, openKubelet: core.mesh.openKubelet })]
+        : []),
+      // Workers behind NAT use no tunnel, and could send with any Pod's address through one.
+      filterTunnels({ host, notices, members: () => members().filter((each) => !isBehindNat(each)), tunnelPort: port }),
       member.node.firewall === "nftables" ? applyPodTable(spec, host) : applyPodFirewall(spec, host),
       configureFirewalld(spec, host, log),
       configureNetworkManager(host),

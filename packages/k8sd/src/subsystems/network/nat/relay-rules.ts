@@ -20,6 +20,7 @@ export function renderRelayRules(
   { behind, nodeAddresses }: Pick<NatLayout, "behind" | "nodeAddresses">,
   podCidrs: readonly string[],
   diversions: readonly Diversion[],
+  tunnelPort: number,
 ): string {
   const perFamily = podCidrs.map((range) => {
     const ip = familyOf(range);
@@ -28,6 +29,8 @@ export function renderRelayRules(
     const nodes = listOf(nodeAddresses);
     return {
       drop: `${leaving}${nodes === "" ? "" : ` ${ip} daddr != { ${nodes} }`} counter drop`,
+      // With the relay's address, the node would accept any inner packet.
+      dropTunnel: `${leaving} udp dport ${tunnelPort} counter drop`,
       masquerade: `${leaving} masquerade`,
     };
   });
@@ -38,8 +41,12 @@ export function renderRelayRules(
   const chain = (type: string, hook: string, priority: number, rules: readonly string[]): string =>
     renderChain(hook, [`type ${type} hook ${hook} priority ${priority}; policy accept;`, ...rules]);
   return [
-    // Responses go to the clients of node ports too.
-    chain("filter", "forward", -4, ["ct direction reply accept", ...perFamily.map(({ drop }) => drop)]),
+    chain("filter", "forward", -4, [
+      ...perFamily.map(({ dropTunnel }) => dropTunnel),
+      // Responses go to the clients of node ports too.
+      "ct direction reply accept",
+      ...perFamily.map(({ drop }) => drop),
+    ]),
     chain(
       "nat",
       "postrouting",

@@ -18,6 +18,7 @@ export interface RelayDeps {
   readonly spec: () => Pick<NodeSpec, "name" | "network">;
   readonly layout: () => NatLayout | undefined;
   readonly isAlive: (id: string) => boolean;
+  readonly tunnelPort: () => number;
   /** Connects to the kubelet of a worker through the mesh. */
   readonly openKubelet: (id: string, signal: AbortSignal) => Promise<Duplex>;
 }
@@ -30,7 +31,8 @@ const probeMs = 5_000;
  * On control planes: limits what workers behind NAT reach through this node, and takes connections to their kubelets through the
  * mesh while WireGuard does not reach them.
  */
-export function relayWorkers({ host, notices, spec, layout, isAlive, openKubelet }: RelayDeps): Controller {
+export function relayWorkers(deps: RelayDeps): Controller {
+  const { host, notices, spec, layout, isAlive, tunnelPort, openKubelet } = deps;
   const table = createOptionalTable(ownTables.relay, host);
   /** By the address of the worker. */
   const listeners = new Map<string, KubeletListener>();
@@ -39,7 +41,8 @@ export function relayWorkers({ host, notices, spec, layout, isAlive, openKubelet
 
   async function writeRules(current: NatLayout | undefined, verify: boolean, signal: AbortSignal): Promise<void> {
     const diversions = [...listeners].map(([address, to]) => ({ address, to }));
-    const rules = current === undefined ? "" : renderRelayRules(current, spec().network.podCidrs, diversions);
+    const rules =
+      current === undefined ? "" : renderRelayRules(current, spec().network.podCidrs, diversions, tunnelPort());
     const problem = await table.put(rules, verify, signal);
     const message = `Workers behind NAT do not reach other nodes through this one, and their packets are not filtered: ${problem}`;
     notices.set("RelayRulesApplied", current && problem !== undefined ? { reason: "NotApplied", message } : undefined);

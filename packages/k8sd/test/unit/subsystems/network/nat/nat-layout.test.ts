@@ -105,7 +105,13 @@ test("routes to a worker behind NAT go through WireGuard on relays, and to the a
 test("a relay forwards only to Pods and nodes, in each IP family", () => {
   const behind = [aMember("home1", 5, { podCidrs: ["10.1.5.0/24", "fd01::500/120"] })];
   const diversion = { address: "fd01::501", to: { host: "fd01::1", port: 4000 } };
-  const rules = renderRelayRules({ behind, nodeAddresses: ["10.0.0.1"] }, ["10.1.0.0/16", "fd01::/108"], [diversion]);
+  const rules = renderRelayRules(
+    { behind, nodeAddresses: ["10.0.0.1"] },
+    ["10.1.0.0/16", "fd01::/108"],
+    [diversion],
+    8472,
+  );
+  expect(rules).toMatch(/daddr != 10.1.0.0\/16 udp dport 8472 counter drop.*ct direction reply accept/s);
   expect(rules).toContain("ip saddr { 10.1.5.0/24 } ip daddr != 10.1.0.0/16 ip daddr != { 10.0.0.1 } counter drop");
   expect(rules).toContain("ip6 saddr { fd01::500/120 } ip6 daddr != fd01::/108 counter drop");
   expect(rules).toContain("ip6 daddr fd01::501 tcp dport 10250 dnat ip6 to [fd01::1]:4000");
