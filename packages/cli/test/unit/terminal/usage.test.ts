@@ -43,6 +43,7 @@ describe("the command line", () => {
       "--interactive",
       "--name",
       "--output-format",
+      "--public-address",
       "--timeout",
     ]);
   });
