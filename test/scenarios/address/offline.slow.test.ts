@@ -24,6 +24,7 @@ const patience = { timeout: 180_000, interval: 2_000 };
 
 describe.skipIf(reason !== undefined)("a single node without a link", () => {
   let host: Host;
+  let service = "";
 
   beforeAll(async () => {
     host = await createNode({ staged: await stagedForTests({ images: ["coredns"] }) });
@@ -32,6 +33,7 @@ describe.skipIf(reason !== undefined)("a single node without a link", () => {
     await kubectl(host, "create", "deployment", "web", `--image=${webImage}`, "--port=80");
     await kubectl(host, "expose", "deployment", "web");
     await kubectl(host, "rollout", "status", "deployment/web", "--timeout=120s");
+    service = await kubectl(host, "get", "service", "web", "-o", "jsonpath={.spec.clusterIP}");
   });
   afterAll(() => host?.[Symbol.asyncDispose]());
 
@@ -39,8 +41,13 @@ describe.skipIf(reason !== undefined)("a single node without a link", () => {
 
   /** Needs exec, DNS and a Service. */
   async function works(): Promise<void> {
-    const fetch = ["kubectl", "exec", "deployment/web", "--", "wget", "-qO-", "-T5", "http://web/cgi-bin/hostname"];
-    await expect.poll(() => k8s(host, fetch), patience).toMatchObject({ stdout: expect.stringMatching(/^web-/) });
+    const inPod = (script: string) =>
+      expect.poll(async () => {
+        const { stdout, stderr } = await k8s(host, ["kubectl", "exec", "deployment/web", "--", "sh", "-c", script]);
+        return stdout + stderr;
+      }, patience);
+    await inPod("nslookup web.default.svc.cluster.local").toContain(service);
+    await inPod(`printf 'GET /cgi-bin/hostname HTTP/1.0\\r\\n\\r\\n' | nc -w 5 ${service} 80`).toMatch(/^web-/m);
     await becomesReady(host);
   }
 
