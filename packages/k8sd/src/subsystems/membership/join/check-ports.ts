@@ -102,14 +102,14 @@ export async function explainUnreachable(
     neededPorts(role, target(address, "control-plane"), cluster),
   );
   const closed = await findClosedPorts(needed, signal);
-  if (!closed.some(({ program }) => program === programs.api)) return error;
   const own = neededPorts("control-plane", target(request["k8sd-address"], role), cluster);
+  const advice = closed.some(({ program }) => program === programs.api)
+    ? `Check the network and the firewalls: this node needs the TCP ports ${listPorts(closed)} of these machines, and they need ${listPorts(own)} of this node.`
+    : error.remedy;
+  // Also after a refusal, because another machine in this node's network may have the same private address.
   const elsewhere =
     fallbacks === undefined && role === "worker"
-      ? ". If they are in another network, run 'k8s set-address --public-address ADDRESS' on a control plane and create a new token"
+      ? " If they are in another network, run 'k8s set-address --public-address ADDRESS' on a control plane and create a new token."
       : "";
-  return new AppError(error.kind, error.message, {
-    cause: error.cause,
-    remedy: `Check the network and the firewalls: this node needs the TCP ports ${listPorts(closed)} of these machines, and they need ${listPorts(own)} of this node${elsewhere}`,
-  });
+  return new AppError(error.kind, error.message, { cause: error.cause, remedy: `${advice}${elsewhere}` });
 }

@@ -4,7 +4,14 @@ import { type PortWatchDeps, watchPorts } from "../../../../src/subsystems/statu
 
 const config = { apiserver: {}, datastore: {} };
 const self = { id: "a", node: { kubernetes: true, config, spec: { name: "a", role: "control-plane" } } };
-const other = { id: "b", name: "b", role: "control-plane", addresses: ["127.0.0.1"], k8sdAddress: "127.0.0.1:6400" };
+const other = {
+  id: "b",
+  name: "b",
+  role: "control-plane",
+  addresses: ["127.0.0.1"],
+  k8sdAddress: "127.0.0.1:6400",
+  podCidrs: [],
+};
 
 test("reports a port that stays closed, with the command that hangs and the remedy, until it is open", async () => {
   let closed = [{ node: "a", address: "10.0.0.1", port: 10_250, program: "kubelet" }];
