@@ -26,7 +26,7 @@ async function invite(stack: AsyncDisposableStack) {
   const invitations = createInvitations({
     host: { paths, interfaces: () => [] } as never,
     identity: { read: () => ({ clusterId: "c1" }) } as never,
-    member: () => ({ clusterId: "c1", node: { k8sdAddress: "127.0.0.1:6400" } }) as never,
+    member: () => ({ clusterId: "c1", node: { spec: { addresses: ["127.0.0.1"] } } }) as never,
     audit: { record: () => {}, latest: () => [] },
     log: pino({ level: "silent" }),
     now: Date.now,
