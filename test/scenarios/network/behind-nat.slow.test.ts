@@ -140,8 +140,8 @@ describe.skipIf(reason !== undefined)("a control plane behind 1:1 NAT and two wo
   });
 
   test("the control plane forwards nothing to other machines of its network", async () => {
-    const dropped = async () =>
-      /packets (\d+)/.exec((await n1.run("nft", "list", "table", "inet", "k8sd-relay")).stdout)?.[1];
+    const rules = async () => (await n1.run("nft", "list", "table", "inet", "k8sd-relay")).stdout;
+    const dropped = async () => /direction reply accept.*?packets (\d+)/s.exec(await rules())?.[1];
     expect(await dropped()).toBe("0");
     await w1.run("ip", "route", "add", cloud.gateway, "dev", "k8sd-wireguard");
     const [key = "", ...allowed] = (await w1.run("wg", "show", "k8sd-wireguard", "allowed-ips")).stdout
