@@ -61,8 +61,9 @@ export function routeToNodes(
 /** The routes go with WireGuard's interface. */
 export async function removeNodeRules(host: Machine, signal: AbortSignal): Promise<void> {
   for (const family of ["-4", "-6"]) {
-    const argv = ["ip", family, "rule", "del", "lookup", table, "priority", priority];
-    // Each call deletes one rule, and fails when none is left.
-    while ((await host.run(argv, { signal, okExitCodes: [1, 2, 254] })).exitCode === 0);
+    const rule = (action: string) => ["ip", family, "rule", action, "lookup", table, "priority", priority];
+    // Fails without kernel support for rules or for the IP family; then there are none.
+    const { stdout } = await host.run(rule("show"), { signal, okExitCodes: [1, 2, 254, 255] });
+    for (const _ of stdout.match(/^\d+:/gm) ?? []) await host.run(rule("del"), { signal });
   }
 }
