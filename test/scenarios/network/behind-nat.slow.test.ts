@@ -233,6 +233,9 @@ describe.skipIf(reason !== undefined)("a control plane behind 1:1 NAT and two wo
     await expect.poll(way, soon).toContain("dev k8sd-wireguard");
     await reaches(n2, "w2");
     await reaches(w1, "w2");
+    await n1.run("k8s", "set", "network.encryption=none");
+    await expect.poll(way, soon).not.toContain("dev k8sd-wireguard");
+    await reaches(n2, "w2");
   });
 
   test("the workers reach each other through another control plane when the first one dies", async () => {
