@@ -27,7 +27,8 @@ describe("kube-apiserver with frequent compactions of the datastore", () => {
     },
     async (name) => {
       await using folder = await temporaryFolder();
-      await using engine = await openEngine(name, folder.path);
+      // With the default of a minute, the tables are still growing at the first measurement.
+      await using engine = await openEngine(name, folder.path, compactionSeconds);
       const connection = openConnection(engine.endpoint);
       const calls = etcdCalls(connection);
       const args = [`--etcd-compaction-interval=${compactionSeconds}s`];

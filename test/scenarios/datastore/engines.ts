@@ -33,12 +33,18 @@ const asInProduct = {
   MALLOC_MMAP_THRESHOLD_: "131072",
 };
 
-export async function openEngine(name: EngineName, folder: string): Promise<Engine> {
+/** @param vacuumSeconds the interval of PostgreSQL's autovacuum, which makes the space of compacted rows reusable */
+export async function openEngine(name: EngineName, folder: string, vacuumSeconds?: number): Promise<Engine> {
   await using stack = new AsyncDisposableStack();
   const dataDir = join(folder, "data");
   const ports = { client: await freePort(), peer: await freePort() };
   const postgres = name === "PostgreSQL" ? stack.use(await startPostgres()) : undefined;
   const args = postgres === undefined ? [] : await databaseArgs(folder, await postgres.database());
+  if (postgres !== undefined && vacuumSeconds !== undefined) {
+    const url = await postgres.database();
+    await postgres.run(url, `ALTER SYSTEM SET autovacuum_naptime = ${vacuumSeconds}`);
+    await postgres.restart();
+  }
   const { etcd } = await etcdPrograms();
   const start = (port = ports.client) =>
     name === "managed etcd"
