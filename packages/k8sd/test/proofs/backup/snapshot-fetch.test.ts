@@ -174,7 +174,7 @@ describe("k8s snapshot fetch", () => {
   });
 
   test.each([
-    ["changed", (bytes: Buffer) => bytes.fill(7, 20_000, 20_001)],
+    ["changed", (bytes: Buffer) => bytes.fill(bytes.readUint8(20_000) ^ 1, 20_000, 20_001)],
     ["cut off", (bytes: Buffer) => bytes.subarray(0, bytes.length - 40)],
     ["none at all", () => Buffer.from("something else")],
   ])("rejects a snapshot that is %s and deletes it", async (_, damage) => {
