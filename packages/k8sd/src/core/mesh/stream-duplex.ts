@@ -1,5 +1,5 @@
-import { Duplex } from "node:stream";
-import type { Stream } from "@libp2p/interface";
+import { Duplex, type DuplexOptions } from "node:stream";
+import type { MessageStream, Stream } from "@libp2p/interface";
 
 /** Adapts a stream of a libp2p connection to Node's streams. Each direction ends on its own, as in TCP. */
 export function streamDuplex(stream: Stream): Duplex {
@@ -7,18 +7,7 @@ export function streamDuplex(stream: Stream): Duplex {
     read: () => {
       if (stream.readStatus === "paused") stream.resume();
     },
-    write: (chunk: Uint8Array, _encoding, done) => {
-      try {
-        // `onDrain` waits only the first time.
-        if (stream.send(chunk)) done();
-        else stream.addEventListener("drain", () => done(), { once: true });
-      } catch (error) {
-        done(error as Error);
-      }
-    },
-    final: (done) => {
-      stream.close().then(() => done(), done);
-    },
+    ...writingTo(stream),
     destroy: (error, done) => {
       stream.abort(error ?? new Error("the connection was closed"));
       done(error);
@@ -37,4 +26,23 @@ export function streamDuplex(stream: Stream): Duplex {
     if (error !== undefined || !duplex.writableEnded) duplex.destroy(error);
   });
   return duplex;
+}
+
+/** The writable side of a Duplex over a libp2p stream. A write waits while the stream is full. */
+export function writingTo(stream: MessageStream): Required<Pick<DuplexOptions, "write" | "final">> {
+  return {
+    write: (chunk: Uint8Array, _encoding, done) => {
+      try {
+        // `onDrain` waits only the first time.
+        if (stream.send(chunk)) done();
+        else stream.addEventListener("drain", () => done(), { once: true });
+      } catch (error) {
+        // The stream is already closed.
+        done(error as Error);
+      }
+    },
+    final: (done) => {
+      stream.close().then(() => done(), done);
+    },
+  };
 }

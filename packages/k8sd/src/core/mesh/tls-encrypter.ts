@@ -14,6 +14,7 @@ import {
   UnexpectedPeerError,
 } from "@libp2p/interface";
 import { peerIdFromPublicKey } from "@libp2p/peer-id";
+import { writingTo } from "./stream-duplex.ts";
 import { TlsStream } from "./tls-stream.ts";
 
 /** A certificate with the key of a node's peer ID, and the private key. Both are PEM. */
@@ -98,18 +99,7 @@ function duplexOf(stream: MessageStream): Duplex {
     read: () => {
       if (stream.status === "open") stream.resume();
     },
-    write: (chunk: Uint8Array, _encoding, done) => {
-      try {
-        if (stream.send(chunk)) done();
-        else stream.onDrain().then(() => done(), done);
-      } catch (error) {
-        // The stream is already closed.
-        done(error instanceof Error ? error : new Error(String(error)));
-      }
-    },
-    final: (done) => {
-      stream.close().then(() => done(), done);
-    },
+    ...writingTo(stream),
   });
   stream.pause();
   stream.addEventListener("message", ({ data }) => {
