@@ -19,16 +19,21 @@ export async function respondsAtAddress(
   const target = splitHostPort(k8sdAddress);
   if (target === undefined) return false;
   const [{ isOpen, key }, mesh] = await Promise.all([
-    readServerKey(target),
+    readServerKey(target, signal),
     probePort({ host: target.host, port: meshPort(k8sdAddress) }, signal, deadlineMs),
   ]);
+  signal.throwIfAborted();
   return key === undefined ? isOpen || mesh === "open" : key === publicKeyFingerprint;
 }
 
-async function readServerKey(target: HostPort): Promise<{ readonly isOpen: boolean; readonly key?: string }> {
+async function readServerKey(
+  target: HostPort,
+  signal: AbortSignal,
+): Promise<{ readonly isOpen: boolean; readonly key?: string }> {
   const { promise, resolve } = Promise.withResolvers<string | undefined>();
   const end = (): void => resolve(undefined);
   const deadline = setTimeout(end, deadlineMs);
+  signal.addEventListener("abort", end);
   let isOpen = false;
   // The key identifies the server, not an authority.
   const socket = connect({ ...target, rejectUnauthorized: false });
@@ -39,6 +44,7 @@ async function readServerKey(target: HostPort): Promise<{ readonly isOpen: boole
   socket.on("error", end).once("close", end);
   const key = await promise;
   clearTimeout(deadline);
+  signal.removeEventListener("abort", end);
   socket.destroy();
   return key === undefined ? { isOpen } : { isOpen, key };
 }
