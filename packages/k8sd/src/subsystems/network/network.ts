@@ -7,6 +7,7 @@ import type { Core } from "../../core/core.ts";
 import { isBehindNat } from "../../core/ledger/behind-nat.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { wakeable } from "../../core/operations/wakeable.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
 import type { NetworkApi } from "./api.ts";
 import { configureNetworkManager } from "./cni/configure-network-manager.ts";
@@ -36,7 +37,6 @@ import { readKernelRoutes, routePods, wantedRoutes } from "./routing/route-pods.
 import { routeServices } from "./routing/route-services.ts";
 import { createTunnelChoice } from "./routing/tunnel-choice.ts";
 import { encryptionPossible, findWireguardObstacle } from "./routing/wireguard.ts";
-import { wakeable } from "./wakeable.ts";
 
 /** How long a successful trial of WireGuard counts. */
 const encryptionTrialMs = 300_000;

@@ -1,5 +1,5 @@
 import { sleep } from "@k8sd/lib/wait.ts";
-import type { Controller } from "../../core/operations/controller.ts";
+import type { Controller } from "./controller.ts";
 
 /** Other nodes can cause wake-ups, so their rate is limited. */
 const restMs = 1_000;
