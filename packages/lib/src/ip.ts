@@ -45,6 +45,11 @@ export function isIp(text: string): boolean {
   return read(text) !== undefined;
 }
 
+/** Tells the family of a valid address or CIDR from its text. */
+export function isIpv6(addressOrCidr: string): boolean {
+  return addressOrCidr.includes(":");
+}
+
 /** Returns the canonical form of an address for comparisons. Removes the zone, which has a meaning only on one machine. */
 export function normalizeIp(text: string): string {
   const address = read(withoutZone(text));
@@ -81,7 +86,7 @@ export function parseCidr(text: string): Cidr | undefined {
   const [address = "", length = "", ...rest] = text.split("/");
   const ip = parseIp(address);
   if (ip === undefined || rest.length > 0 || !/^(0|[1-9]\d{0,2})$/.test(length)) return undefined;
-  const hostBits = (address.includes(":") ? bitsOf[6] : bitsOf[4]) - Number(length);
+  const hostBits = (isIpv6(address) ? bitsOf[6] : bitsOf[4]) - Number(length);
   const prefix = bitsOf[ip.family] - hostBits;
   if (hostBits < 0 || prefix < 0) return undefined;
   const size = 1n << BigInt(hostBits);

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { TextFileSpec } from "@k8sd/lib/write-file.ts";
 import { z } from "zod";
 import type { NodeSpec } from "./component.ts";
@@ -69,7 +70,7 @@ export function renderCniConfig(node: NodeSpec): readonly TextFileSpec[] {
           type: "host-local",
           dataDir: join(node.paths.cniState, "networks"),
           ranges: nodePodCidrs.map((subnet) => [{ subnet }]),
-          routes: nodePodCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })),
+          routes: nodePodCidrs.map((cidr) => ({ dst: isIpv6(cidr) ? "::/0" : "0.0.0.0/0" })),
         },
       },
       { ...portmapPlugin(node), capabilities: { portMappings: true }, snat: true },

@@ -1,4 +1,5 @@
 import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
 import { healthy, probe, reachedAt } from "./probe.ts";
@@ -89,7 +90,7 @@ async function isServing(node: NodeSpec, signal: AbortSignal): Promise<boolean> 
 
 /** True when the rules of each IP family of the Pods have been written. */
 function hasRules(metrics: string, podCidrs: readonly string[]): boolean {
-  const families = new Set(podCidrs.map((cidr) => (cidr.includes(":") ? "IPv6" : "IPv4")));
+  const families = new Set(podCidrs.map((cidr) => (isIpv6(cidr) ? "IPv6" : "IPv4")));
   return [...families].every((family) => {
     const line = `kubeproxy_sync_proxy_rules_last_timestamp_seconds{ip_family="${family}"} `;
     return metrics.split("\n").some((each) => each.startsWith(line) && Number(each.slice(line.length)) > 0);

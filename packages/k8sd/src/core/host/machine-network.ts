@@ -1,4 +1,4 @@
-import { parseCidr } from "@k8sd/lib/ip.ts";
+import { isIpv6, parseCidr } from "@k8sd/lib/ip.ts";
 import type { Host } from "./host.ts";
 import { findNameServers, type NameServers } from "./name-servers.ts";
 
@@ -32,7 +32,7 @@ export function routesInUse(text: string, ownProtocol: string): readonly Network
     const [to = ""] = words;
     const after = (word: string) => (words.includes(word) ? words[words.indexOf(word) + 1] : undefined);
     const dev = after("dev") ?? "";
-    const cidr = to.includes("/") ? to : `${to}/${to.includes(":") ? 128 : 32}`;
+    const cidr = to.includes("/") ? to : `${to}/${isIpv6(to) ? 128 : 32}`;
     const prefix = parseCidr(cidr)?.prefix;
     if (prefix === undefined || prefix < shortestPrefix || !kinds.includes(kind ?? "")) return [];
     if (dev === "lo" || podInterfaces.test(dev) || after("proto") === ownProtocol) return [];
@@ -65,7 +65,7 @@ export async function readMachineNetwork(
     );
   const [v4, v6, nameServers] = await Promise.all([routesOf("-4"), routesOf("-6"), findNameServers(host.paths.root)]);
   const servers = [...nameServers.usable, ...nameServers.unusable].map(({ address, file }) => ({
-    cidr: `${address}/${address.includes(":") ? 128 : 32}`,
+    cidr: `${address}/${isIpv6(address) ? 128 : 32}`,
     use: `the name server ${address} in ${file}`,
   }));
   return { inUse: [...servers, ...v4, ...v6], nameServers };

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { splitHostPort } from "@k8sd/lib/address.ts";
-import { isIp, isLoopback, parseIp } from "@k8sd/lib/ip.ts";
+import { isIp, isIpv6, isLoopback, parseIp } from "@k8sd/lib/ip.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 
 export interface NameServer {
@@ -67,7 +67,7 @@ export function forPods(
   upstream: readonly string[] = [],
 ): ChosenServers {
   const fits = ({ address }: NameServer): boolean =>
-    podCidrs.length === 0 || podCidrs.some((cidr) => cidr.includes(":") === address.includes(":"));
+    podCidrs.length === 0 || podCidrs.some((cidr) => isIpv6(cidr) === isIpv6(address));
   const configured = upstream.flatMap((text) => {
     const { host, port } = splitHostPort(text) ?? { host: text, port: 53 };
     return port === 53 && isUsable(host) ? [{ address: host, file: "dns.upstream-nameservers" }] : [];
@@ -119,7 +119,7 @@ export function renderForward({ usable }: ChosenServers, upstream: readonly stri
 export function missingNameServers({ usable, unusable, otherFamily }: ChosenServers): string | undefined {
   const first = otherFamily[0] ?? unusable[0];
   if (usable.length > 0 || first === undefined) return undefined;
-  const family = first.address.includes(":") ? "IPv6" : "IPv4";
+  const family = isIpv6(first.address) ? "IPv6" : "IPv4";
   const why = otherFamily.length > 0 ? `but Pods have no ${family} address` : "which only this machine reaches";
   return `Pods get no name server: ${first.file} names ${first.address}, ${why}. Set one with 'k8s set dns.upstream-nameservers=ADDRESS'`;
 }

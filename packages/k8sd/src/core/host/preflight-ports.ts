@@ -4,6 +4,7 @@ import { readdir, readFile, readlink } from "node:fs/promises";
 import { createServer } from "node:net";
 import { basename, join } from "node:path";
 import { errorCode, errorText } from "@k8sd/lib/app-error.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { Conflict, PortNeed } from "./host.ts";
 import { processIds } from "./processes.ts";
 import { readSockets } from "./sockets.ts";
@@ -96,7 +97,7 @@ async function listenTcp(port: number, host: string): Promise<void> {
 }
 
 async function listenUdp(port: number, address: string): Promise<void> {
-  const socket = createSocket(address.includes(":") ? "udp6" : "udp4");
+  const socket = createSocket(isIpv6(address) ? "udp6" : "udp4");
   try {
     socket.bind({ port, address, exclusive: true });
     await once(socket, "listening");

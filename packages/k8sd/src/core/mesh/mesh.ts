@@ -1,6 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import type { Duplex } from "node:stream";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { sleep } from "@k8sd/lib/wait.ts";
 import type { PeerCache } from "./address-book.ts";
 import { createSystemClock, systemRandom } from "./clock-and-random.ts";
@@ -342,7 +343,7 @@ export function createMesh(options: MeshOptions, deps: MeshDeps): Mesh {
 }
 
 function joinAddress(host: string, port: number): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return isIpv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 async function resolveWithSystem(host: string): Promise<readonly string[]> {

@@ -1,5 +1,5 @@
 import { splitHostPort } from "@k8sd/lib/address.ts";
-import { isIp } from "@k8sd/lib/ip.ts";
+import { isIp, isIpv6 } from "@k8sd/lib/ip.ts";
 import { orAborted, withDeadline } from "@k8sd/lib/wait.ts";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
 
@@ -12,7 +12,7 @@ const maxMultiaddrs = 12;
 const lookupMs = 1_000;
 
 export function listenMultiaddr(host: string, port: number): string {
-  return `/${host.includes(":") ? "ip6" : "ip4"}/${host}/tcp/${port}`;
+  return `/${isIpv6(host) ? "ip6" : "ip4"}/${host}/tcp/${port}`;
 }
 
 /** Converts `host:port` addresses of a peer to multiaddrs. Rejects if no address can be used. */

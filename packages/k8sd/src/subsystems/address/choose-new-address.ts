@@ -1,4 +1,4 @@
-import { contains, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
+import { contains, isIpv6, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import { globalAddresses, nodeIps, type OwnAddress, usableAddresses } from "../../core/config/choose-node-address.ts";
 import type { NetworkInterface } from "../../core/host/host.ts";
 import type { Home, LocalNode } from "../../core/node/record.ts";
@@ -47,7 +47,7 @@ export function newAddress(
     // The address of the other IP family has changed or appears late. The node keeps its first address.
     return has(second) ? undefined : { address: old, certain: isDual };
   }
-  const sameFamily = ({ address }: OwnAddress) => address.includes(":") === old.includes(":");
+  const sameFamily = ({ address }: OwnAddress) => isIpv6(address) === isIpv6(old);
   const onRoute = ({ nic }: OwnAddress) => defaultRoutes.includes(nic);
   const isReplaced =
     home?.nic !== undefined && hardware.test(home.nic) && links.length > 0 && !links.includes(home.nic);
@@ -59,7 +59,7 @@ export function newAddress(
   const network = parseCidr(home.addresses[0] ?? "");
   // An address without a network moves between machines, such as a virtual IP of keepalived.
   const isVirtual = ({ prefix, address }: OwnAddress) =>
-    prefix === (address.includes(":") ? 128 : 32) && prefix !== network?.prefix;
+    prefix === (isIpv6(address) ? 128 : 32) && prefix !== network?.prefix;
   const candidates = all.filter((own) => own.nic === home.nic && sameFamily(own) && !isVirtual(own));
   const isNear = ({ address }: OwnAddress): boolean => {
     const ip = parseIp(address);

@@ -1,6 +1,6 @@
 import { hostPort, isPort, splitHostPort, withoutBrackets } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { isIp, normalizeIp } from "@k8sd/lib/ip.ts";
+import { isIp, isIpv6, normalizeIp } from "@k8sd/lib/ip.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 
 /**
@@ -28,7 +28,7 @@ export function hintedMembers(
       });
     }
     const { host, port } = hostOf(name, text, splitHostPort(member.k8sdAddress)?.port ?? 0);
-    const others = member.addresses.filter((each) => each.includes(":") !== host.includes(":"));
+    const others = member.addresses.filter((each) => isIpv6(each) !== isIpv6(host));
     return { ...member, addresses: [host, ...others], k8sdAddress: hostPort(host, port) };
   });
 }

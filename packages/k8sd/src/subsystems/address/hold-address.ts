@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { contains, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
+import { contains, isIpv6, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import type { Logger } from "pino";
 import { globalAddresses } from "../../core/config/choose-node-address.ts";
@@ -63,9 +63,7 @@ export function holdAddress({ host, active, members, log }: HoldAddressDeps): Co
       // Not every kernel has `dummy`, and an empty bridge loses its carrier when udev sets its MAC address.
       `link add ${holdingLink} mtu ${mtu} type veth peer name ${peerLink} mtu ${mtu}`,
       `link set ${peerLink} up`,
-      ...addresses.map(
-        (address) => `address add ${address} dev ${holdingLink}${address.includes(":") ? " nodad" : ""}`,
-      ),
+      ...addresses.map((address) => `address add ${address} dev ${holdingLink}${isIpv6(address) ? " nodad" : ""}`),
       `link set ${holdingLink} up`,
     ];
     for (const command of commands) await host.run(["ip", ...command.split(" ")], { signal });

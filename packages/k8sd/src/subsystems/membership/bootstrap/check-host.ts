@@ -1,4 +1,5 @@
 import { splitHostPort } from "@k8sd/lib/address.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { enabledComponents } from "../../../core/components/all-components.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
@@ -41,7 +42,7 @@ async function checkNetworkOf({ spec, kubernetes }: LocalNode, host: Machine, si
   // A node with a root of its own leaves the machine's kernel alone.
   if (!kubernetes || host.paths.root !== "/") return { conflicts: [], notes: [] };
   const { firewall = "iptables", builtIn, kubeProxyEnabled, podCidrs } = spec.network;
-  const families = podCidrs.map((cidr) => (cidr.includes(":") ? 6 : 4));
+  const families = podCidrs.map((cidr) => (isIpv6(cidr) ? 6 : 4));
   const proxyMode = kubeProxyEnabled ? proxyModeOf(spec) : undefined;
   return checkNetwork({ firewall, proxyMode, builtIn, families }, host, signal);
 }

@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { nodePorts } from "./pod-rules.ts";
 
@@ -20,7 +21,7 @@ export function renderFirewalldPolicies(node: NodeSpec): ReadonlyMap<string, str
 }
 
 function accept(side: "source" | "destination", cidr: string, port = ""): string {
-  return `  <rule family="${cidr.includes(":") ? "ipv6" : "ipv4"}"><${side} address="${cidr}"/>${port}<accept/></rule>\n`;
+  return `  <rule family="${isIpv6(cidr) ? "ipv6" : "ipv4"}"><${side} address="${cidr}"/>${port}<accept/></rule>\n`;
 }
 
 /** A policy with a negative priority comes before the zones. */

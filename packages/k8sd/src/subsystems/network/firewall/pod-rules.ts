@@ -1,4 +1,5 @@
 import { splitHostPort } from "@k8sd/lib/address.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { portNeeds } from "../../../core/components/ports.ts";
@@ -22,7 +23,7 @@ export interface PodChain {
  * traffic of Pods is accepted here, whatever the policy is.
  */
 export function podChains(node: NodeSpec, family: 4 | 6): readonly PodChain[] {
-  const ofFamily = (cidr: string): boolean => cidr.includes(":") === (family === 6);
+  const ofFamily = (cidr: string): boolean => isIpv6(cidr) === (family === 6);
   const own = node.network.nodePodCidrs.filter(ofFamily);
   const all = node.network.podCidrs.filter(ofFamily);
   if (own.length === 0) return [];
@@ -78,8 +79,8 @@ export function podChains(node: NodeSpec, family: 4 | 6): readonly PodChain[] {
 /** The masquerading of `podChains` for nftables. Rules that accept packets would not overrule the tables of others. */
 export function renderPodTable({ podCidrs, nodePodCidrs }: NodeSpec["network"]): string {
   const rules = nodePodCidrs.flatMap((cidr) => {
-    const ip = cidr.includes(":") ? "ip6" : "ip";
-    const ranges = podCidrs.filter((range) => range.includes(":") === cidr.includes(":"));
+    const ip = isIpv6(cidr) ? "ip6" : "ip";
+    const ranges = podCidrs.filter((range) => isIpv6(range) === isIpv6(cidr));
     return ranges.map((range) => `${ip} saddr ${cidr} ${ip} daddr != ${range} masquerade`);
   });
   // After the rules of others, as in iptables.

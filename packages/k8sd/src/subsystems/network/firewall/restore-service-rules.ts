@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { hasWrittenRules } from "../../../core/components/kube-proxy.ts";
 import type { Core } from "../../../core/core.ts";
@@ -16,7 +17,7 @@ export function restoreServiceRules(
 ): Controller {
   async function lacksRules(signal: AbortSignal): Promise<boolean> {
     const tables = await listTables(host, signal);
-    return spec().network.podCidrs.some((cidr) => !tables.includes(`${cidr.includes(":") ? "ip6" : "ip"} kube-proxy`));
+    return spec().network.podCidrs.some((cidr) => !tables.includes(`${isIpv6(cidr) ? "ip6" : "ip"} kube-proxy`));
   }
 
   return {

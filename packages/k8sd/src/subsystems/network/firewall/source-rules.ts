@@ -1,4 +1,4 @@
-import { formatIp, ipBytes } from "@k8sd/lib/ip.ts";
+import { formatIp, ipBytes, isIpv6 } from "@k8sd/lib/ip.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import type { PodLink } from "../cni/pod-links.ts";
 import { wireguardLink } from "../routing/wireguard.ts";
@@ -23,8 +23,8 @@ export function renderSourceRules(links: readonly PodLink[]): string {
 }
 
 function podRules({ addresses, mac }: PodLink): readonly string[] {
-  const v4 = addresses.filter((address) => !address.includes(":"));
-  const v6 = [...addresses.filter((address) => address.includes(":")), ...(mac === undefined ? [] : [linkLocal(mac)])];
+  const v4 = addresses.filter((address) => !isIpv6(address));
+  const v6 = [...addresses.filter((address) => isIpv6(address)), ...(mac === undefined ? [] : [linkLocal(mac)])];
   // nft knows the target of a neighbour advertisement by name only since 1.0.9.
   const otherTarget = v6.map((address) => `@th,64,128 != 0x${ipBytes(address).toString("hex")}`).join(" ");
   return [
@@ -53,6 +53,6 @@ export function renderUnencryptedRules(podCidrs: readonly string[]): string {
   const outside = `oifname "${bridgeName}" iifname != { "${bridgeName}", "${wireguardLink}" }`;
   return renderChain("forward", [
     "type filter hook forward priority -3; policy accept;",
-    ...podCidrs.map((cidr) => `${outside} ${cidr.includes(":") ? "ip6" : "ip"} saddr ${cidr} counter drop`),
+    ...podCidrs.map((cidr) => `${outside} ${isIpv6(cidr) ? "ip6" : "ip"} saddr ${cidr} counter drop`),
   ]);
 }

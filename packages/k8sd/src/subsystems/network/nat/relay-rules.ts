@@ -1,5 +1,6 @@
 import type { HostPort } from "@k8sd/lib/address.ts";
 import { hostPort } from "@k8sd/lib/address.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { defaultPorts } from "../../../core/config/defaults.ts";
 import { renderChain } from "../firewall/nft-table.ts";
 import type { NatLayout } from "./nat-layout.ts";
@@ -10,7 +11,7 @@ export interface Diversion {
   readonly to: HostPort;
 }
 
-const familyOf = (text: string): string => (text.includes(":") ? "ip6" : "ip");
+const familyOf = (text: string): string => (isIpv6(text) ? "ip6" : "ip");
 
 /**
  * Renders the rules of a relay. Workers behind NAT reach Pods and nodes through it, but nothing else in its network. Packets to

@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { RoutesDeps } from "../routing/route-pods.ts";
 import type { NatLayout } from "./nat-layout.ts";
 
@@ -8,7 +9,7 @@ export function relayedChoice(choice: Choice, layout: () => NatLayout | undefine
   function nextHop(range: string): string {
     const nat = layout();
     if (nat?.part !== "other" || !nat.behind.some(({ podCidrs }) => podCidrs.includes(range))) return range;
-    return nat.active.podCidrs.find((cidr) => cidr.includes(":") === range.includes(":")) ?? range;
+    return nat.active.podCidrs.find((cidr) => isIpv6(cidr) === isIpv6(range)) ?? range;
   }
   return {
     usesTunnel: (range, present) => choice.usesTunnel(nextHop(range), present),

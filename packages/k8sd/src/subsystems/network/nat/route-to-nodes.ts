@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
@@ -25,8 +26,8 @@ export function routeToNodes(
   let written: { readonly addresses: string; readonly at: number } | undefined;
 
   async function write(podCidr: string, nodes: readonly string[], signal: AbortSignal): Promise<void> {
-    const isOfFamily = (text: string): boolean => text.includes(":") === podCidr.includes(":");
-    const family = podCidr.includes(":") ? "-6" : "-4";
+    const isOfFamily = (text: string): boolean => isIpv6(text) === isIpv6(podCidr);
+    const family = isIpv6(podCidr) ? "-6" : "-4";
     const ip = (...argv: string[]) => host.run(["ip", family, ...argv], { signal });
     const services = spec().network.serviceCidrs.filter(isOfFamily);
     const wanted = [...services, ...nodes.filter(isOfFamily)];

@@ -1,4 +1,4 @@
-import { formatIp, normalizeIp, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
+import { formatIp, isIpv6, normalizeIp, parseCidr, parseIp } from "@k8sd/lib/ip.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import { matchesLabels } from "../../../core/kube/label-selector.ts";
 import type {
@@ -260,5 +260,5 @@ function portMatches(
 }
 
 function familyOf(address: string): Family {
-  return address.includes(":") ? 6 : 4;
+  return isIpv6(address) ? 6 : 4;
 }

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
@@ -162,7 +163,7 @@ function closedPods(podCidrs: readonly string[]): string {
     "ct state established,related accept",
     "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept",
     ...podCidrs.flatMap((cidr) => {
-      const ip = cidr.includes(":") ? "ip6" : "ip";
+      const ip = isIpv6(cidr) ? "ip6" : "ip";
       return [`${ip} saddr ${cidr} counter drop`, `${ip} daddr ${cidr} counter drop`];
     }),
   ];

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
@@ -61,7 +62,7 @@ async function strayingRoute(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (const address of addresses) {
-    const family = address.includes(":") ? "-6" : "-4";
+    const family = isIpv6(address) ? "-6" : "-4";
     // Routes of other tables, which VPNs have, need the rule that leads to them, so only the way itself is certain.
     const { stdout: way } = await host.run(["ip", family, "route", "get", address], { signal, okExitCodes: [1, 2] });
     if (new RegExp(String.raw`\bdev ${bridgeName}\b`).test(way)) continue;

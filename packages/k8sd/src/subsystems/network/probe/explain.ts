@@ -1,4 +1,4 @@
-import { contains, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
+import { contains, isIpv6, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
 import type { Notice } from "../../../core/node/notices.ts";
 import { type DroppingChain, type DroppingRule, firewalldTable, type Hook } from "../firewall/firewall-drops.ts";
 import type { Tunnelled } from "../routing/tunnels.ts";
@@ -68,7 +68,7 @@ function causeOf(target: Unreached, evidence: Evidence): Cause {
 }
 
 const rangeOf = ({ address }: Unreached, { podCidrs }: Evidence): string =>
-  podCidrs.find((cidr) => cidr.includes(":") === address.includes(":")) ?? "";
+  podCidrs.find((cidr) => isIpv6(cidr) === isIpv6(address)) ?? "";
 
 /** Undefined unless this machine itself shows what loses the packets. */
 export function provenCause(target: Unreached, evidence: Evidence): Cause | undefined {
@@ -123,7 +123,7 @@ function tunnelPortTo(address: string, { tunnels = [] }: Evidence): number | und
 }
 
 function droppedBy({ table, text }: DroppingRule, hook: Hook, range: string, ufw: boolean): string {
-  const program = range.includes(":") ? "ip6tables" : "iptables";
+  const program = isIpv6(range) ? "ip6tables" : "iptables";
   if (table !== "filter") {
     const rule = text.replace(/^-A /, "");
     return `the firewall drops the packets with '${program} -t ${table} ${text}'. Remove the rule with '${program} -t ${table} -D ${rule}'.`;
@@ -139,7 +139,7 @@ function accepting(ufw: boolean, program: string, hook: Hook, range: string): st
 }
 
 function mayBeDroppedBy({ table, chain }: DroppingChain, hook: Hook, range: string): string {
-  const family = range.includes(":") ? "ip6" : "ip";
+  const family = isIpv6(range) ? "ip6" : "ip";
   if (table === firewalldTable) {
     return "firewalld has not loaded k8sd's policies. Run 'firewall-cmd --reload'; to keep changes that you made without --permanent, run 'firewall-cmd --runtime-to-permanent' first.";
   }

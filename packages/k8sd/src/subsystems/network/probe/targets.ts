@@ -1,4 +1,4 @@
-import { isLoopback } from "@k8sd/lib/ip.ts";
+import { isIpv6, isLoopback } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { defaultPorts } from "../../../core/config/defaults.ts";
 import { firstServiceAddress } from "../../../core/config/pod-ranges.ts";
@@ -27,8 +27,7 @@ export function targetsHere(
   peer: readonly string[],
   { cluster, machine }: PodNameServers,
 ): readonly Target[] {
-  const hasPods = (address: string): boolean =>
-    network.nodePodCidrs.some((cidr) => cidr.includes(":") === address.includes(":"));
+  const hasPods = (address: string): boolean => network.nodePodCidrs.some((cidr) => isIpv6(cidr) === isIpv6(address));
   const hooksTo = (address: string): readonly Hook[] => (addresses.includes(address) ? ["INPUT"] : ["FORWARD"]);
   const nameServers = [cluster ?? [], machine.filter((address) => !isLoopback(address))].flat();
   return [

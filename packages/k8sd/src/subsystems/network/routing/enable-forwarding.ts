@@ -1,6 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { errorText } from "@k8sd/lib/app-error.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { exists, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { bridgeName } from "../../../core/components/cni-config.ts";
 import { kernelNeeds } from "../../../core/components/kernel-needs.ts";
@@ -94,7 +95,7 @@ export function enableForwarding(node: () => LocalNode, { host, notices, log }: 
       }
       // Another network sets what it needs.
       if (spec.network.nodePodCidrs.length === 0) return periodMs;
-      const families = new Set(spec.network.nodePodCidrs.map((cidr) => cidr.includes(":")));
+      const families = new Set(spec.network.nodePodCidrs.map((cidr) => isIpv6(cidr)));
       const found = [await filterBridge(signal)];
       for (const v6 of families) found.unshift(await forward(v6, signal));
       notices.set(

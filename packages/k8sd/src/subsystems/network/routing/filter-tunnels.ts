@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Notices } from "../../../core/node/notices.ts";
@@ -50,7 +51,7 @@ export function filterTunnels({ host, notices, members, tunnelPort }: TunnelFire
 export function renderTunnelRules(members: readonly Pick<KnownMember, "addresses">[], port: number): string {
   const addresses = [...new Set(members.flatMap((member) => member.addresses))].toSorted();
   const rule = (ip: "ip" | "ip6"): string => {
-    const own = addresses.filter((address) => address.includes(":") === (ip === "ip6"));
+    const own = addresses.filter((address) => isIpv6(address) === (ip === "ip6"));
     const others =
       own.length === 0 ? `meta nfproto ${ip === "ip" ? "ipv4" : "ipv6"}` : `${ip} saddr != { ${own.join(", ")} }`;
     return `\t\tudp dport ${port} ${others} counter drop\n`;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import type { RoutingMode } from "../../../core/config/routing.ts";
 import type { Host } from "../../../core/host/host.ts";
@@ -52,8 +53,8 @@ export function wantedRoutes(selfId: string, members: readonly KnownMember[], na
       const crossesNat = nat?.part === "behind" || (isBehind && nat?.part === "relay");
       const { addresses } = isBehind && nat?.part === "other" ? nat.active : member;
       return member.podCidrs.flatMap((to): Route[] => {
-        const v6 = to.includes(":");
-        const via = addresses.find((address) => address.includes(":") === v6);
+        const v6 = isIpv6(to);
+        const via = addresses.find((address) => isIpv6(address) === v6);
         return via === undefined ? [] : [{ family: v6 ? "-6" : "-4", to, via, ...(crossesNat && { crossesNat }) }];
       });
     });
@@ -118,7 +119,7 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
     signal: AbortSignal,
   ): Promise<void> {
     const route = [family, "route", "replace", to, "via", via];
-    const isOfFamily = (text: string): boolean => text.includes(":") === (family === "-6");
+    const isOfFamily = (text: string): boolean => isIpv6(text) === (family === "-6");
     const self = members.find(({ id }) => id === selfId);
     const address = self?.addresses.find(isOfFamily);
     const podCidr = self?.podCidrs.find(isOfFamily);
@@ -182,7 +183,7 @@ export function routePods(selfId: string, deps: RoutesDeps): Controller {
       }
       let isSettled = state !== "preparing";
       const families = new Set(
-        members.flatMap(({ podCidrs }) => podCidrs.map((cidr): Family => (cidr.includes(":") ? "-6" : "-4"))),
+        members.flatMap(({ podCidrs }) => podCidrs.map((cidr): Family => (isIpv6(cidr) ? "-6" : "-4"))),
       );
       const failed: string[] = [];
       // A node that cannot be reached must not keep the routes to the others from being set.

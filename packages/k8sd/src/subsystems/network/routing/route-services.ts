@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { firstServiceAddress } from "../../../core/config/pod-ranges.ts";
 import type { Host } from "../../../core/host/host.ts";
@@ -17,8 +18,8 @@ export function routeServices(node: () => NodeSpec, host: Pick<Host, "run" | "in
     reconcile: async (signal) => {
       const { addresses: own, network } = node();
       for (const cidr of network.serviceCidrs) {
-        const v6 = cidr.includes(":");
-        const [link] = ownLinks({ addresses: own.filter((address) => address.includes(":") === v6) }, host);
+        const v6 = isIpv6(cidr);
+        const [link] = ownLinks({ addresses: own.filter((address) => isIpv6(address) === v6) }, host);
         if (link === undefined) continue;
         const ip = (okExitCodes: readonly number[], ...argv: string[]) =>
           host.run(["ip", v6 ? "-6" : "-4", "route", ...argv], { signal, okExitCodes });

@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
 import { deviceOf } from "../../../core/host/interfaces.ts";
@@ -21,7 +22,7 @@ export async function routerLinks(
   host: Pick<Host, "interfaces" | "run">,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  if (!spec.network.nodePodCidrs.some((cidr) => cidr.includes(":"))) return [];
+  if (!spec.network.nodePodCidrs.some((cidr) => isIpv6(cidr))) return [];
   const { stdout } = await host.run(["ip", "-6", "route", "show", "default", "proto", "ra"], { signal });
   const learned = [...stdout.matchAll(/ dev (\S+)/g)].map(([, name = ""]) => name);
   return [...new Set([...ownLinks(spec, host), ...learned])];

@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import type { RoutingMode } from "../../../core/config/routing.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
 
@@ -59,7 +60,7 @@ export function createTunnelChoice(selfId: string, { members, mode, tunnelPort, 
 
   /** The vote of the range's node about this one. */
   function theirVote(range: string): Vote | undefined {
-    const own = self()?.podCidrs.find((cidr) => cidr.includes(":") === range.includes(":"));
+    const own = self()?.podCidrs.find((cidr) => isIpv6(cidr) === isIpv6(range));
     return own === undefined ? undefined : votesOf(ownerOf(range))?.[own];
   }
 

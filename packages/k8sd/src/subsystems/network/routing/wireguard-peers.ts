@@ -1,3 +1,4 @@
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { runsPods } from "../../../core/ledger/member-facts.ts";
 import { wireguardPublicKey } from "../../../core/mesh/wireguard-key.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
@@ -15,8 +16,6 @@ export interface PeersInput {
   /** On a worker behind NAT: the address at which the mesh reaches each relay, by its ID. */
   readonly endpoints?: Readonly<Record<string, string | undefined>>;
 }
-
-const isV6 = (address: string): boolean => address.includes(":");
 
 /** The nodes with which this one exchanges packets through WireGuard, and the addresses that each may use. */
 export function wireguardPeers(input: PeersInput): readonly WireguardPeer[] {
@@ -46,7 +45,7 @@ function relayPeer(relay: KnownMember, nat: NatLayout, { selfId, members, endpoi
 function otherPeer(member: KnownMember, { own, encrypts, nat }: PeersInput): Peer | undefined {
   // WireGuard learns its address from its packets, and so follows each change.
   if (nat?.behind.includes(member)) return nat.part === "relay" ? { allowed: member.podCidrs } : undefined;
-  const address = member.addresses.find((theirs) => own.some((ours) => isV6(ours) === isV6(theirs)));
+  const address = member.addresses.find((theirs) => own.some((ours) => isIpv6(ours) === isIpv6(theirs)));
   if (!encrypts || address === undefined) return undefined;
   const relayed = nat?.part === "other" && member === nat.active ? nat.behind : [];
   return { address, allowed: [member, ...relayed].flatMap(({ podCidrs }) => podCidrs) };

@@ -2,6 +2,7 @@ import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hostPort } from "@k8sd/lib/address.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
+import { isIpv6 } from "@k8sd/lib/ip.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import { tryInEmptyNamespace } from "../../../core/host/empty-namespace.ts";
@@ -86,7 +87,7 @@ export async function ensureWireguardLink(
     await withConfig(path, end.config, () => host.run(["wg", "syncconf", wireguardLink, path], { signal }));
   }
   for (const own of end.addresses) {
-    const [family = "", ...address] = own.includes(":") ? ["-6", `${own}/128`, "nodad"] : ["-4", `${own}/32`];
+    const [family = "", ...address] = isIpv6(own) ? ["-6", `${own}/128`, "nodad"] : ["-4", `${own}/32`];
     await ip(family, "address", "replace", ...address, "dev", wireguardLink);
   }
   await ip("link", "set", "dev", wireguardLink, "mtu", String(end.mtu), "up");
