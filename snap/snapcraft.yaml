@@ -65,7 +65,7 @@ apps:
     restart-condition: always
     restart-delay: 3s
     stop-timeout: 5s
-    before: [kube-controller-manager, kube-scheduler, kubelet, kube-proxy]
+    before: [kube-controller-manager, kube-scheduler, kubelet, kube-proxy, k8s-virtual-ip]
   k8s-apiserver-proxy:
     command: bin/run-service k8s-apiserver-proxy
     daemon: simple
@@ -73,6 +73,13 @@ apps:
     restart-condition: always
     restart-delay: 3s
     before: [kubelet, kube-proxy]
+  k8s-virtual-ip:
+    command: bin/run-service k8s-virtual-ip
+    daemon: simple
+    install-mode: disable
+    restart-condition: always
+    restart-delay: 3s
+    stop-timeout: 5s
   kube-controller-manager:
     command: bin/run-service kube-controller-manager
     daemon: simple

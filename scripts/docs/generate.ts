@@ -4,6 +4,7 @@ import { Readable } from "node:stream";
 import { type AccessRule, endpoints, openApiDocument } from "../../packages/api-types/src/index.ts";
 import { runCli } from "../../packages/cli/src/cli.ts";
 import { allComponents } from "../../packages/k8sd/src/core/components/all-components.ts";
+import { virtualIpService } from "../../packages/k8sd/src/core/components/keepalived.ts";
 import { createPaths, type Paths } from "../../packages/k8sd/src/core/host/paths.ts";
 import { unitName } from "../../packages/k8sd/src/core/host/services/unit-file.ts";
 import { authorityRows, issuedCertificateRows, keyRows, lifetimesText } from "./certificates.ts";
@@ -103,6 +104,13 @@ const purposes: Keys<NodeFiles> = {
   revocations: "removed nodes and revoked tokens, for a [restore](../backup.md#what-stays-revoked)",
   resolvConf: "name servers for Pods, see [network.md](../network.md#name-servers-of-pods)",
   wireguardConfig: "configuration of [WireGuard](../network.md#encryption), while it is read",
+  keepalived: {
+    config: "configuration of keepalived for the [virtual IP](../high-availability.md#one-address-for-the-api)",
+    health: "tells keepalived whether kube-apiserver is ready",
+    heartbeat: "tells keepalived that k8sd runs",
+    pid: "process ID of keepalived",
+    vrrpPid: "that of its child process",
+  },
   dnsForward: "name servers that CoreDNS asks on this node, see [features.md](../features.md#dns)",
   encryptionConfig: "keys of kube-apiserver for [Secret objects](../secrets.md)",
   sealKey: "encrypts the cluster's secrets; see [security.md](../security.md#encryption-of-secrets)",
@@ -179,7 +187,7 @@ function pairs(left: object, right: object): readonly (readonly [string, string]
 
 function filesPage(): string {
   const paths = createPaths({ root: "/", snap: "$SNAP", snapCommon: "$SNAP_COMMON" });
-  const services = ["k8sd", ...allComponents.map(({ name }) => name)];
+  const services = ["k8sd", ...allComponents.map(({ name }) => name), virtualIpService];
   return [
     "# Files and services",
     note,

@@ -224,6 +224,19 @@ export const configKeys = {
     meaning: "serve `kubectl top` and autoscalers",
   },
 
+  "api.virtual-ip": {
+    type: "string",
+    hidden: true,
+    meaning:
+      "unused address in the control planes' network, which [moves to a healthy one](../high-availability.md#one-address-for-the-api); `none` removes it",
+  },
+  "api.address": {
+    type: "string",
+    hidden: true,
+    meaning:
+      "DNS name or address of [your load balancer](../high-availability.md#a-load-balancer) for the API servers; `none` removes it",
+  },
+
   "oidc.issuer": {
     type: "string",
     default: "",

@@ -24,6 +24,7 @@ import { securityReport } from "./security.ts";
 import * as snapshots from "./snapshots.ts";
 import { stopStartRequest, stopStartResponse } from "./stop-start.ts";
 import * as upgrade from "./upgrade.ts";
+import * as virtualIp from "./virtual-ip.ts";
 
 /** Endpoints beyond the contract. */
 export const ownEndpoints = {
@@ -166,6 +167,15 @@ export const ownEndpoints = {
   datastoreCopy: endpoint({
     access: "trusted-control-plane",
     response: recovery.datastoreCopy,
+  }),
+  checkApiAddresses: endpoint({
+    access: "trusted-control-plane",
+    request: virtualIp.checkApiAddressesRequest,
+    response: virtualIp.checkApiAddressesResponse,
+  }),
+  virtualIpState: endpoint({
+    access: "trusted-control-plane",
+    response: virtualIp.virtualIpState,
   }),
   clusterEpoch: endpoint({
     access: "trusted-control-plane",

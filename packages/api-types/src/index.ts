@@ -38,3 +38,4 @@ export * from "./snapshots.ts";
 export * from "./stop-start.ts";
 export * from "./upgrade.ts";
 export * from "./users.ts";
+export type { CheckApiAddressesRequest, VirtualIpState } from "./virtual-ip.ts";

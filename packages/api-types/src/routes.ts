@@ -83,6 +83,8 @@ export const routes = {
   authorityRotation: { method: "GET", path: "/1.0/k8sd/certificates/rotation" },
   rotateAuthorities: { method: "POST", path: "/1.0/k8sd/certificates/rotation" },
   membersMoved: { method: "POST", path: "/1.0/k8sd/members/addresses" },
+  checkApiAddresses: { method: "POST", path: "/1.0/k8sd/node/api-addresses/check" },
+  virtualIpState: { method: "GET", path: "/1.0/k8sd/node/virtual-ip" },
   datastoreCopy: { method: "GET", path: "/1.0/k8sd/cluster/copy" },
   clusterEpoch: { method: "GET", path: "/1.0/k8sd/cluster/epoch" },
   recoveryPlan: { method: "GET", path: "/1.0/k8sd/cluster/recovery" },

@@ -104,7 +104,7 @@ export function validCidrs(text: string): readonly Cidr[] {
   return parseCidrs(text).flatMap(({ cidr }) => cidr ?? []);
 }
 
-export function contains(cidr: Cidr, ip: Ip): boolean {
+export function contains(cidr: Pick<Cidr, "family" | "first" | "last">, ip: Ip): boolean {
   return cidr.family === ip.family && cidr.first <= ip.value && ip.value <= cidr.last;
 }
 

@@ -1,4 +1,5 @@
 import type { RequestListener } from "node:http";
+import { apiAddressesOf } from "../core/config/api-addresses.ts";
 import type { Core } from "../core/core.ts";
 import type { Transport } from "../core/http/access.ts";
 import { createHttpApp } from "../core/http/app.ts";
@@ -24,11 +25,12 @@ export function createApiServer(core: Core, { all, auth, operations }: Subsystem
   const closing = new AbortController();
 
   const identity: Gatekeeper["identity"] = () => {
-    const spec = core.identity.read()?.node.spec;
+    const { spec, config } = core.identity.read()?.node ?? {};
+    const isShared = spec?.role === "control-plane" && config !== undefined && apiAddressesOf(config).length > 0;
     return {
       name: spec?.name ?? core.host.hostname,
       address: spec?.k8sdAddress ?? "",
-      isPublic: spec?.publicAddress !== undefined,
+      isPublic: isShared || spec?.publicAddress !== undefined,
     };
   };
   const gatekeeper: Gatekeeper = {

@@ -23,6 +23,7 @@ import { createSecurity } from "../subsystems/security/security.ts";
 import { createStatus } from "../subsystems/status/status.ts";
 import { createStopStart } from "../subsystems/stop-start/stop-start.ts";
 import { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
+import { createVirtualIp } from "../subsystems/virtual-ip/virtual-ip.ts";
 import type { DaemonOptions } from "./options.ts";
 
 /** A subsystem with the log that has its name. */
@@ -53,6 +54,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   add("images", createImages);
   add("features", createFeatures);
   add("ceph", createCeph);
+  add("virtual-ip", createVirtualIp);
   add("stop-start", createStopStart);
   const auth = add("auth", createAuth).api;
   const configuration = add("configuration", createConfiguration).api;

@@ -56,6 +56,7 @@ gateway:
       ...sections,
       network: { enabled: true, "kube-proxy-enabled": true },
       "metrics-server": {},
+      api: {},
       oidc: {},
       security: {},
     });
@@ -102,6 +103,7 @@ test("k8s set prints the changed keys", async () => {
       "local-storage": {},
       gateway: {},
       "metrics-server": {},
+      api: {},
       oidc: {},
       security: {},
       annotations: { a: "-" },

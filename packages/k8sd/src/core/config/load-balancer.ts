@@ -133,7 +133,7 @@ function isInterfaceName(name: string): boolean {
   return /^[^\s/:]+$/.test(name) && name.length <= longestInterfaceName && name !== "." && name !== "..";
 }
 
-function addressSpans({ cidrs = [], ranges = [] }: ClusterConfig["load-balancer"]): readonly Span[] {
+export function addressSpans({ cidrs = [], ranges = [] }: ClusterConfig["load-balancer"]): readonly Span[] {
   const fromRanges = ranges.flatMap(({ start, stop }) => {
     const first = parseIp(start);
     const last = parseIp(stop);

@@ -15,7 +15,7 @@ export const normalizePublicAddress = (text: string): string | undefined =>
   text === "" ? undefined : normalizeAddress(text).replace(/\.$/, "");
 
 export function publicAddressProblems(host: string | undefined): readonly Problem[] {
-  if (host === undefined || isUsable(host)) return [];
+  if (host === undefined || isReachableHost(host)) return [];
   const message = `cannot use ${JSON.stringify(host)} as the public address: it is no IP address or DNS name that other machines can reach`;
   return [problem("public-address", message, "Give one such as 203.0.113.7 or k8s.example.com, without a port.")];
 }
@@ -27,7 +27,7 @@ export function readPublicAddress(text: string): string | undefined {
   return host;
 }
 
-function isUsable(host: string): boolean {
+export function isReachableHost(host: string): boolean {
   const ip = parseIp(host);
   if (ip !== undefined) return !local.some((cidr) => contains(cidr, ip));
   return host.length <= maxLength && isDnsName(host) && !noHostName.test(host);

@@ -2,6 +2,7 @@ import { isPort } from "@k8sd/lib/address.ts";
 import { type Cidr, contains, overlap, parseCidrs, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
 import { parseTaint } from "../components/kubelet-config.ts";
 import { isUpstream } from "../host/name-servers.ts";
+import { apiAddressProblems } from "./api-addresses.ts";
 import { argumentProblems } from "./arguments.ts";
 import { bgpPeerProblems } from "./bgp-peers.ts";
 import { datastoreServers } from "./datastore-servers.ts";
@@ -250,6 +251,7 @@ const rules: readonly Rule[] = [
   encryptionProblems,
   routingProblems,
   securityProfile,
+  apiAddressProblems,
 ];
 
 type Span = Pick<Cidr, "family" | "first" | "last" | "text">;

@@ -15,6 +15,7 @@ import { createSystemd } from "./services/systemd.ts";
 import { createSnapPackage } from "./snap-package.ts";
 import type { Shutdown } from "./supervisor/plan.ts";
 import { createSupervisor } from "./supervisor/supervisor.ts";
+import { readPlacement, withoutVirtualIp } from "./virtual-ip.ts";
 
 export interface HostOptions extends PathsOptions {
   readonly serviceManager: "systemd" | "snap" | "supervisor";
@@ -48,7 +49,7 @@ export function createHost(options: HostOptions, deps: HostDeps = {}): RunningHo
       { proc: "/proc", cgroupMount, cgroups },
       { uid: () => process.geteuid?.() ?? 0, now: Date.now, run },
     ),
-    interfaces: readInterfaces,
+    interfaces: () => withoutVirtualIp(readInterfaces(), readPlacement(paths)),
     run,
     cgroups,
     snapPackage:

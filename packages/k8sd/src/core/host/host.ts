@@ -82,6 +82,7 @@ export interface Host {
   readonly hostname: string;
   readonly services: ServiceManager;
   readonly preflight: Preflight;
+  /** Without the control planes' virtual IP, so that a node never takes it for its own. */
   interfaces(): readonly NetworkInterface[];
   /** Runs a program; when it fails or times out, the AppError quotes the end of its output. */
   run(argv: readonly string[], options: RunOptions): Promise<RunResult>;

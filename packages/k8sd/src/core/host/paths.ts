@@ -75,6 +75,14 @@ export function createPaths(options: PathsOptions) {
     resolvConf: join(state, "resolv.conf"),
     /** Exists only while WireGuard reads it, because it contains a key. Ubuntu's AppArmor lets `wg` read only this directory. */
     wireguardConfig: join(root, "etc/wireguard/k8sd-wireguard.conf"),
+    /** Exist while the cluster has a virtual IP. Those in /run must not outlast a reboot. */
+    keepalived: {
+      config: join(state, "keepalived.conf"),
+      health: join(root, "run/k8sd-keepalived.health"),
+      heartbeat: join(root, "run/k8sd-keepalived.heartbeat"),
+      pid: join(root, "run/k8sd-keepalived.pid"),
+      vrrpPid: join(root, "run/k8sd-keepalived-vrrp.pid"),
+    },
     /** The name servers that CoreDNS asks on this node, as a part of its configuration. Pods may read the directory. */
     dnsForward: join(snapCommon, "var/lib/k8sd/dns/forward.conf"),
     datastore: join(snapCommon, "var/lib/k8s-datastore"),

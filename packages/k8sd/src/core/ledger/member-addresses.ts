@@ -1,4 +1,5 @@
 import { hostPort, splitHostPort } from "@k8sd/lib/address.ts";
+import { apiAddressesOf } from "../config/api-addresses.ts";
 import { defaultPorts } from "../config/defaults.ts";
 import type { ClusterConfig } from "../config/types.ts";
 import type { MemberRecord } from "./records.ts";
@@ -33,6 +34,15 @@ export function k8sdTargetsOf(members: readonly Listening[]): Targets {
   };
 }
 
+/** Where a new node looks for the cluster. The addresses of the API still work when all these control planes have been replaced. */
+export function joinTargetsOf(config: ClusterConfig | undefined, controlPlanes: readonly Listening[]): Targets {
+  const { addresses, fallbacks = [] } = k8sdTargetsOf(controlPlanes);
+  const ports = addresses.map((address) => splitHostPort(address)?.port ?? 0);
+  const shared = (config ? apiAddressesOf(config) : []).flatMap((host) => ports.map((port) => hostPort(host, port)));
+  const all = [...new Set([...fallbacks, ...shared])];
+  return { addresses, ...(all.length > 0 && { fallbacks: all }) };
+}
+
 /** Where the cluster's API servers respond. */
 export function apiServersOf(
   config: ClusterConfig | undefined,
@@ -44,9 +54,10 @@ export function apiServersOf(
 
 export const allOf = ({ addresses, fallbacks = [] }: Targets): readonly string[] => [...addresses, ...fallbacks];
 
-/** Where a node's k8sd listens: with a public address on all interfaces, because it may lead to any of them. */
-export function listenAddressOf({ k8sdAddress, publicAddress }: Listening): string {
-  return publicAddress === undefined ? k8sdAddress : hostPort("", splitHostPort(k8sdAddress)?.port ?? 0);
+/** Where a node's k8sd listens: on all interfaces with a public address, which may lead to any of them, or a virtual IP, which comes and goes. */
+export function listenAddressOf(node: Listening & { readonly virtualIp?: string }): string {
+  const { k8sdAddress, publicAddress, virtualIp } = node;
+  return (publicAddress ?? virtualIp) === undefined ? k8sdAddress : hostPort("", splitHostPort(k8sdAddress)?.port ?? 0);
 }
 
 /** For the audit log. */

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { isLoopback } from "@k8sd/lib/ip.ts";
 import type { FileSpec } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec, Signing } from "../components/component.ts";
+import { apiAddressesOf } from "../config/api-addresses.ts";
 import { firstServiceAddress } from "../config/pod-ranges.ts";
 import { renderCredentials, renderKubeconfig, serverUrl } from "../kube/kubeconfig.ts";
 import { checkSupplied } from "../pki/check.ts";
@@ -28,6 +29,7 @@ export function nodeIdentityOf({ nodeId, spec, nodeConfig, config }: LocalNode):
     hostName: spec.hostname,
     addresses: spec.addresses.filter((address) => !isLoopback(address)),
     publicAddress: spec.publicAddress,
+    apiAddresses: apiAddressesOf(config),
     serviceIps: spec.network.serviceCidrs.map(firstServiceAddress),
     clusterDomain: spec.kubelet.clusterDomain,
     extraSans: [...nodeConfig.extraSans, ...(config.apiserver["extra-sans"] ?? [])].filter(

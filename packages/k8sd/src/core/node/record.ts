@@ -70,8 +70,8 @@ export interface Home {
 
 /** The node of this daemon: its record and the spec computed from it. */
 export interface LocalNode extends NodeRecord {
-  /** No component is rendered from the public address. */
-  readonly spec: NodeSpec & Pick<NodeConfig, "publicAddress">;
+  /** No component is rendered from these addresses. Only control planes have `virtualIp`. */
+  readonly spec: NodeSpec & Pick<NodeConfig, "publicAddress"> & { readonly virtualIp?: string };
 }
 
 /** The user's command, to complete an error that begins with "cannot". */

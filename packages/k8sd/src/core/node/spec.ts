@@ -2,6 +2,7 @@ import { hostPort } from "@k8sd/lib/address.ts";
 import { parseCidrs } from "@k8sd/lib/ip.ts";
 import type { DatastoreSpec, NodeSpec } from "../components/component.ts";
 import { defaultPauseImage } from "../components/pause-image.ts";
+import { virtualIpOf } from "../config/api-addresses.ts";
 import { clusterArguments } from "../config/arguments.ts";
 import { applyDefaults } from "../config/defaults.ts";
 import type { ResolvedClusterConfig } from "../config/types.ts";
@@ -41,6 +42,7 @@ export function changeNode<N extends LocalNode>(node: N, changes: Partial<NodeRe
 function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"] {
   const { role, nodeConfig } = record;
   const config = applyDefaults(record.config);
+  const virtualIp = role === "control-plane" ? virtualIpOf(config) : undefined;
   return {
     name: record.name,
     hostname: record.hostname,
@@ -49,6 +51,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"]
     loopback: facts.loopback,
     k8sdAddress: record.k8sdAddress,
     ...(nodeConfig.publicAddress !== undefined && { publicAddress: nodeConfig.publicAddress }),
+    ...(virtualIp !== undefined && { virtualIp }),
     ...(isBehindNat({ ...record, podCidrs: record.nodePodCidrs }) && { behindNat: true }),
     paths: nodePaths(facts.paths, record),
     cgroups: facts.cgroups,

@@ -1,4 +1,5 @@
 import { errorText } from "@k8sd/lib/app-error.ts";
+import { removeKeepalived } from "../components/keepalived.ts";
 import type { NodeContext, Original } from "./context.ts";
 import { serviceStages } from "./record.ts";
 
@@ -18,4 +19,7 @@ export async function stopCopy(
       log.error({ service, error: errorText(error) }, "Cannot stop a service of the copy");
     });
   }
+  await removeKeepalived(host, signal).catch((error: unknown) => {
+    log.error({ error: errorText(error) }, "Cannot stop keepalived on the copy");
+  });
 }

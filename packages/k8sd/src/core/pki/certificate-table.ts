@@ -81,10 +81,10 @@ export const certificateTable: readonly CertificateRow[] = [
     names: apiserverNames,
     issuer: "ca",
     usages: ["server"],
-    missingName: (certificate, { publicAddress }) =>
+    missingName: (certificate, { publicAddress, apiAddresses = [] }) =>
       missingDns(certificate, "kubernetes") ??
       missingLoopback(certificate) ??
-      (publicAddress && missingDns(certificate, publicAddress)),
+      [publicAddress, ...apiAddresses].find((name) => name && missingDns(certificate, name)),
     roles: controlPlane,
     scope: "node",
   },
@@ -221,7 +221,7 @@ export function apiServiceNames(clusterDomain: string): readonly string[] {
 }
 
 function apiserverNames(node: NodeIdentity): SubjectAltNames {
-  const extra = readSans(node.extraSans, "extra-sans");
+  const extra = readSans([...node.extraSans, ...(node.apiAddresses ?? [])], "extra-sans");
   return altNames(
     [
       ...apiServiceNames(node.clusterDomain),
@@ -291,7 +291,7 @@ function etcdRow(name: PairName, file: string, subject: Subject): CertificateRow
   };
 }
 
-function missingDns(certificate: X509Certificate, name: string): string | undefined {
+export function missingDns(certificate: X509Certificate, name: string): string | undefined {
   if (isIp(name)) return certificate.checkIP(name) === undefined ? name : undefined;
   return certificate.checkHost(name, { subject: "never" }) === undefined ? name : undefined;
 }

@@ -11,6 +11,8 @@ export interface NodeIdentity {
   readonly addresses: readonly string[];
   /** Only an API server's certificate has it, so a worker gains no certificate by claiming one. */
   readonly publicAddress?: string | undefined;
+  /** The cluster's virtual IP and load balancer. Only an API server's certificate has them. */
+  readonly apiAddresses?: readonly string[];
   /** The address of the `kubernetes` Service, one per family. */
   readonly serviceIps: readonly string[];
   readonly clusterDomain: string;

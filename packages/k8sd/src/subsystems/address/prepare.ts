@@ -23,6 +23,12 @@ export function movedInput(
 ): LocalNode | undefined {
   const interfaces = host.interfaces();
   const requested = parseAddress(text, interfaces);
+  if (requested.ip === before.spec.virtualIp) {
+    throw new AppError("invalid", `cannot move the node to ${requested.ip}: it is the virtual IP of the API`, {
+      field: "address",
+      remedy: "Use an address that belongs to this machine alone.",
+    });
+  }
   if (before.kubernetes && isLoopback(requested.ip) && requested.ip !== before.addresses[0]) {
     throw new AppError(
       "invalid",

@@ -17,7 +17,7 @@ const maxTtl = 10 * 365 * 86_400 * second;
 const webhookArgument = "--authentication-token-webhook-config-file";
 
 /** Kubeconfigs for people and programs. Their tokens are stored and revoked like the API's bearer tokens. */
-export function createUsers(deps: Pick<Core, "audit" | "connections" | "now" | "seal" | "self">) {
+export function createUsers(deps: Pick<Core, "audit" | "config" | "connections" | "now" | "seal" | "self">) {
   const datastore = () => deps.connections().datastore();
   const tokens = async (): Promise<AuthTokens> =>
     createAuthTokens(createLedgerStore(await datastore()), await deps.seal(), deps.now);
@@ -28,8 +28,8 @@ export function createUsers(deps: Pick<Core, "audit" | "connections" | "now" | "
   }
 
   async function cluster(requested: string): Promise<KubeconfigCluster> {
-    const { clusterId, spec } = deps.self();
-    const { server, certificateAuthority } = await adminKubeconfig(spec, requested);
+    const { clusterId } = deps.self();
+    const { server, certificateAuthority } = await adminKubeconfig(deps, requested);
     return { id: clusterId, server, certificateAuthority };
   }
 

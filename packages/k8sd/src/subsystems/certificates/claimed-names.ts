@@ -1,6 +1,7 @@
 import { normalizeAddress, splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { contains, isLoopback, parseCidrs, parseIp, validCidrs } from "@k8sd/lib/ip.ts";
+import { apiAddressesOf, virtualIpOf } from "../../core/config/api-addresses.ts";
 import { firstServiceAddress } from "../../core/config/pod-ranges.ts";
 import type { ClusterConfig } from "../../core/config/types.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
@@ -56,7 +57,7 @@ export function refuseTakenPublicAddress({ id, name, publicAddress }: Named, mem
     {
       field: "public-address",
       remedy:
-        "Use one that leads to this node alone. The name of a load balancer for the API servers belongs in extra-sans.",
+        "Use one that leads to this node alone. The name of a load balancer for the API servers belongs in api.address.",
     },
   );
 }
@@ -93,6 +94,13 @@ export function refuseForeignNames(claim: Named, inUse: NamesInUse): void {
         `Choose another address for ${claim.name} with ${own === undefined ? "--address" : "'k8s set-address'"}.`,
     });
   }
+  const virtualIp = virtualIpOf(inUse.config);
+  if (virtualIp !== undefined && added.includes(virtualIp)) {
+    throw new AppError("conflict", `cannot accept ${claim.name}: ${virtualIp} is the virtual IP of the API`, {
+      field: "address",
+      remedy: "Use another address for this node.",
+    });
+  }
   if (claim.role !== "worker") return;
   refuseServed(claim, { wanted, added }, inUse);
   refusePodAddresses(claim, added, inUse.config);
@@ -123,7 +131,9 @@ function refuseServed(
     ...apiServiceNames(config.kubelet["cluster-domain"] ?? ""),
     ...(services === undefined ? [] : parseCidrs(services)).map(({ text }) => firstServiceAddress(text)),
   ].map(normalizeAddress);
-  const further = [...served, ...(config.apiserver["extra-sans"] ?? [])].map(normalizeAddress);
+  const further = [...served, ...apiAddressesOf(config), ...(config.apiserver["extra-sans"] ?? [])].map(
+    normalizeAddress,
+  );
   const isOthers = members.some((other) => other.id !== id && other.name === name && other.state !== "removed");
   const taken = wanted.filter(
     (each) =>

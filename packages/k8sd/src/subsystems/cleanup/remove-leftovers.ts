@@ -10,6 +10,7 @@ import { podNamespaces, removeContainers, removeNamespace } from "../../core/hos
 import { tryIptables } from "../../core/host/firewall-backend.ts";
 import { holdingLink } from "../../core/host/holding-link.ts";
 import type { Host } from "../../core/host/host.ts";
+import { deleteVirtualIp } from "../../core/host/virtual-ip.ts";
 import { removeNetworkManagerConfig } from "../network/cni/configure-network-manager.ts";
 import { removeFirewalldPolicies } from "../network/firewall/configure-firewalld.ts";
 import { firewallPrograms } from "../network/firewall/firewall-programs.ts";
@@ -69,6 +70,7 @@ export async function cleanContainers(host: Cleaned, signal: AbortSignal): Promi
 
 /** Removes the Pods' network when the node's services no longer run. */
 export async function cleanNetwork(host: Cleaned, signal: AbortSignal): Promise<void> {
+  await deleteVirtualIp(host, signal);
   await cleanRoutes(host, signal);
   await host.run(["ip", "link", "delete", bridgeName], { signal, okExitCodes: [1] });
   await cleanSettingsOfOthers(host, signal);

@@ -22,9 +22,9 @@ export function createConfigurationApi(core: Core) {
     /** Kind "invalid": the change is not allowed, and nothing is changed. */
     configure: createConfigure(core, createPreview({ self, members, files: host.services.files })),
 
-    /** Returns the administrator's kubeconfig as YAML. An empty `server` means this node's API server. */
+    /** Returns the administrator's kubeconfig as YAML. An empty `server` means the default one. */
     async kubeconfig(server: string): Promise<string> {
-      return renderKubeconfig(await adminKubeconfig(self().spec, server));
+      return renderKubeconfig(await adminKubeconfig(core, server));
     },
   };
 }

@@ -1,6 +1,7 @@
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { enabledComponents } from "../../core/components/all-components.ts";
+import { removeKeepalived } from "../../core/components/keepalived.ts";
 import { stopPods } from "../../core/components/runtime-pods.ts";
 import type { Core } from "../../core/core.ts";
 import { killContainers } from "../../core/host/containers.ts";
@@ -26,6 +27,7 @@ export function createStopExecutors(deps: Deps): Executors<StopStep, object, und
     "mark-stopped": {
       run: async (_step, context) => {
         await runtime.pause();
+        await removeKeepalived(host, context.signal);
         await runtime.close();
         setStopped(deps, true, context);
         notices.clear();

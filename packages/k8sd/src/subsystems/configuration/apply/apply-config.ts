@@ -199,7 +199,9 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
       const after = refused === undefined ? latestNode : node;
       const found = await findServiceChanges(node, after, services.files);
       const changes = refused === undefined ? found : found.filter(({ action }) => action === "restart");
-      if (changes.length === 0 && accessId(node.spec) === accessId(after.spec)) {
+      const affectsDaemon =
+        accessId(node.spec) !== accessId(after.spec) || node.spec.virtualIp !== after.spec.virtualIp;
+      if (changes.length === 0 && !affectsDaemon) {
         if (!isDeepStrictEqual(node.config, after.config)) identity.commit({ ...self, node: after }, deps.now());
         await tellEdits(after);
         notices.set("ConfigurationApplied", refused && noticeOf({ kind: "refused", refused }, node.name));

@@ -20,6 +20,7 @@ import { sealAccess } from "../../../core/secrets/datastore-access.ts";
 import type { Seal } from "../../../core/secrets/seal.ts";
 import { findOidcFault } from "../../auth/check-oidc.ts";
 import { refuseEncryption } from "../../network/refuse-encryption.ts";
+import { type CheckDeps, refuseUnusableAddresses } from "../../virtual-ip/check-addresses.ts";
 import {
   checkAccess,
   checkGiven,
@@ -48,10 +49,8 @@ export interface NodeEffect {
   readonly services: readonly string[];
 }
 
-export interface ConfigureDeps {
+export interface ConfigureDeps extends CheckDeps {
   readonly runner: Pick<Runner, "find" | "start">;
-  /** Throws before the node is a member. */
-  readonly self: () => LocalNode;
   readonly connections: () => Connections;
   readonly seal: () => Promise<Seal>;
   readonly audit: Pick<Audit, "record">;
@@ -112,6 +111,7 @@ export function createConfigure(
     if (self.kubernetes && isEncrypted(next) && !isEncrypted(config)) {
       await refuseEncryption(await deps.connections().kube(), signal);
     }
+    await refuseUnusableAddresses({ before: config, after: next }, deps, signal);
     await checkServers({ before: config, after: next }, access, self, signal);
     if (first !== undefined) {
       const servers = next.datastore["external-servers"] ?? self.spec.datastore.endpoints;

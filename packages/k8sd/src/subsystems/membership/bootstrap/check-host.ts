@@ -15,6 +15,7 @@ import type { LocalNode } from "../../../core/node/record.ts";
 import { meshPort } from "../../../core/peers/mesh-members.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
 import { findWireguardObstacle } from "../../network/routing/wireguard.ts";
+import { virtualIpConflicts } from "../../virtual-ip/check-addresses.ts";
 import { externalConflicts } from "./external.ts";
 import { nodeFiles } from "./node-files.ts";
 
@@ -27,7 +28,7 @@ interface NewNode {
   readonly secret: SuppliedPki;
 }
 
-type Machine = Pick<Host, "paths" | "preflight" | "run">;
+type Machine = Pick<Host, "paths" | "preflight" | "run" | "interfaces">;
 
 /** Finds reasons why this machine cannot run the node, or only with limits. Changes nothing. */
 export async function checkHost(node: NewNode, host: Machine, signal: AbortSignal): Promise<Findings> {
@@ -63,6 +64,7 @@ async function findConflicts(node: NewNode, host: Machine, signal: AbortSignal):
     input.kubernetes ? host.preflight.emptyDirectories([spec.paths.containerd.stateDir], signal) : [],
     input.kubernetes ? host.preflight.containers({ plugins: paths.cniBin, images: overlaysOf(spec) }, signal) : [],
     input.kubernetes && isEncrypted(input.config) ? encryptionConflicts(host, signal) : [],
+    virtualIpConflicts(input, host, signal),
     host.preflight.programs([paths.runService, ...programs], signal),
     host.preflight.system({ freeDisk: [{ path: paths.snapCommon, bytes: neededDiskBytes }], directories }, signal),
     input.via === undefined ? externalConflicts(spec, node.secret, signal) : [],

@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { AppError, errorText } from "@k8sd/lib/app-error.ts";
 import { namesIn } from "@k8sd/lib/read-file.ts";
 import { poll, withDeadline } from "@k8sd/lib/wait.ts";
+import { removeKeepalived } from "../../../core/components/keepalived.ts";
 import { annotation, annotationFlag } from "../../../core/config/annotations.ts";
 import type { Paths } from "../../../core/host/paths.ts";
 import { contentOf } from "../../../core/host/remove-tree.ts";
@@ -111,6 +112,8 @@ export function createLeaveExecutors(
         const { signal } = context;
         await deps.runtime.pause();
         await deps.runtime.close();
+        // Also when the services stay: the other control planes no longer count this one as a peer.
+        await removeKeepalived(host, signal);
         const self = identity.read()?.node;
         if (self === undefined || keepsServices(self)) return;
         const services = serviceStages(self).flat().toReversed();

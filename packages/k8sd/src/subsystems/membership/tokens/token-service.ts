@@ -5,7 +5,7 @@ import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { encodeJoinToken } from "../../../core/ledger/join-token.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
-import { k8sdTargetsOf, type Targets } from "../../../core/ledger/member-addresses.ts";
+import { joinTargetsOf, type Targets } from "../../../core/ledger/member-addresses.ts";
 import { type JoinTokenRecord, tokenState } from "../../../core/ledger/token-rules.ts";
 import { type ContactOf, replaceRemedy } from "../../../core/mesh/contact.ts";
 import type { Connections } from "../../../core/node/connections.ts";
@@ -96,8 +96,12 @@ export function createTokenService(deps: TokenServiceDeps): TokenService {
   }
 
   async function joinTargets(signal: AbortSignal): Promise<Targets> {
-    const members = await createLedger(await deps.connections().datastore()).members(signal);
-    return k8sdTargetsOf(members.filter(({ role, state }) => role === "control-plane" && state === "active"));
+    const ledger = createLedger(await deps.connections().datastore());
+    const [config, members] = await Promise.all([ledger.config(signal), ledger.members(signal)]);
+    return joinTargetsOf(
+      config,
+      members.filter(({ role, state }) => role === "control-plane" && state === "active"),
+    );
   }
 
   return {

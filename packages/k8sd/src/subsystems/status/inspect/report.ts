@@ -5,9 +5,11 @@ import { errorText } from "@k8sd/lib/app-error.ts";
 import { namesIn, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { allComponents } from "../../../core/components/all-components.ts";
+import { virtualIpService } from "../../../core/components/keepalived.ts";
 import type { Host } from "../../../core/host/host.ts";
 import type { Paths } from "../../../core/host/paths.ts";
 import { unitName } from "../../../core/host/services/unit-file.ts";
+import { readPlacement } from "../../../core/host/virtual-ip.ts";
 import { createRedactor, secretsOf } from "./redact.ts";
 
 export interface InspectOptions {
@@ -98,7 +100,8 @@ async function sourcesOf(deps: Deps, options: InspectOptions): Promise<Source[]>
     },
   });
   const where = options.allNamespaces ? ["-A"] : ["-n", "kube-system"];
-  const services = ["k8sd", ...allComponents.map(({ name }) => name)];
+  const optional = readPlacement(paths) === undefined ? [] : [virtualIpService];
+  const services = ["k8sd", ...allComponents.map(({ name }) => name), ...optional];
   return [
     ...services.flatMap((service) => serviceSources(service, options.logLines, deps, run)),
     ...(await namesIn(paths.args)).flatMap((name): Source[] =>

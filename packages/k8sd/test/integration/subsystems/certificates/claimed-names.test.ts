@@ -8,7 +8,7 @@ import { refuseForeignClaim } from "../../../../src/subsystems/certificates/clai
 import { keyOf, keyPair } from "../../core/http/fixtures.ts";
 import { freePort } from "../membership/join/nodes.ts";
 
-const config = { kubelet: {}, network: {}, apiserver: {} } as ClusterConfig;
+const config = { kubelet: {}, network: {}, apiserver: {}, api: {} } as ClusterConfig;
 const ownerPair = keyPair("w1");
 const address = "192.0.2.11";
 const refusal = "cannot use the address of w1";

@@ -205,7 +205,7 @@ describe("the user-facing configuration", () => {
   test("has all sections in the contract's order, with an undecided kube-proxy", () => {
     const shown = toUserFacing(clusterConfig.parse({}));
     expect(JSON.stringify(shown)).toBe(
-      '{"network":{"kube-proxy-enabled":null},"dns":{},"ingress":{},"load-balancer":{},"local-storage":{},"gateway":{},"metrics-server":{},"oidc":{},"security":{}}',
+      '{"network":{"kube-proxy-enabled":null},"dns":{},"ingress":{},"load-balancer":{},"local-storage":{},"gateway":{},"metrics-server":{},"api":{},"oidc":{},"security":{}}',
     );
   });
 
@@ -234,6 +234,7 @@ describe("the user-facing configuration", () => {
         "local-storage": { enabled: true, "local-path": "/x", "reclaim-policy": "Retain", default: false },
         gateway: { enabled: true },
         "metrics-server": { enabled: false },
+        api: { "virtual-ip": "10.0.0.100", address: "k8s.example" },
         oidc: { issuer: "https://id.example", "client-id": "k8s" },
         security: { "audit-log": false, profile: "cis" },
         "cloud-provider": "external",

@@ -17,6 +17,7 @@ const config = {
   kubelet: { "cluster-domain": "example.local" },
   network: { "service-cidr": "10.152.183.0/24" },
   apiserver: { "extra-sans": ["API.example.org", "10.0.0.11"] },
+  api: { "virtual-ip": "10.0.0.100", address: "lb.example.org" },
 } as ClusterConfig;
 const members = [node("n1", "10.0.0.1"), node("n2", "10.0.0.2"), node("w1", "10.0.0.11"), node("w2", "10.0.0.12")];
 const silent = () => ({ silentSince: "2026-08-20T10:00:00Z" });
@@ -26,6 +27,8 @@ describe("refuseForeignNames", () => {
     ["w3", "10.0.0.2", "cannot use the address of n2"],
     ["10.0.0.2", "10.0.0.13", "cannot use the address of n2"],
     ["api.example.org", "10.0.0.13", "the API server uses api.example.org"],
+    ["lb.example.org", "10.0.0.13", "the API server uses lb.example.org"],
+    ["w3", "10.0.0.100", "10.0.0.100 is the virtual IP"],
     ["of-n2.example.org", "10.0.0.13", "the API server uses of-n2.example.org"],
     ["kubernetes.default.svc.example.local", "10.0.0.13", "the API server uses kubernetes."],
   ])("rejects a worker %s at %s, also while control planes are silent", (name, address, text) => {

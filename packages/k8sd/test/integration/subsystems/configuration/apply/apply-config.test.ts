@@ -82,7 +82,7 @@ async function aNode(
   }
   const seal = async () => createSeal(Buffer.alloc(32));
   const deps = { host: { ...host, services }, identity, active: identity.read, log, now: Date.now, seal };
-  const runtime = { pause: async () => {}, resume: () => {} };
+  const runtime = { pause: async () => {}, close: async () => {}, resume: () => {} };
   runner.register(updateOperation, {
     input: storedFields(["before", "after"], form),
     executors: createUpdateExecutors({ ...deps, runtime }),
