@@ -13,12 +13,15 @@ import { mountPoints, resolved } from "./remove-tree.ts";
  * of other runtimes are left alone.
  */
 export async function killContainers(socket: string, signal: AbortSignal): Promise<void> {
-  for (const pid of await shimsOf(socket)) killTree(pid, await childrenByParent());
-  await poll(async () => ((await shimsOf(socket)).length === 0 ? true : undefined), {
-    what: "see the containers end",
-    deadlineMs: 10_000,
-    signal,
-  });
+  async function killAll(): Promise<true | undefined> {
+    const shims = await shimsOf(socket);
+    if (shims.length === 0) return true;
+    const children = await childrenByParent();
+    for (const pid of shims) killTree(pid, children);
+    return undefined;
+  }
+  await killAll();
+  await poll(killAll, { what: "see the containers end", deadlineMs: 10_000, signal });
 }
 
 /** Kills this node's containers and unmounts their file systems. */
