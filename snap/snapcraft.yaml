@@ -92,6 +92,13 @@ apps:
     install-mode: disable
     restart-condition: always
     restart-delay: 3s
+  k8s-fence:
+    command: bin/run-service k8s-fence
+    daemon: simple
+    install-mode: disable
+    restart-condition: always
+    restart-delay: 3s
+    after: [kube-apiserver, k8s-apiserver-proxy]
   kubelet:
     command: bin/run-service kubelet
     daemon: simple

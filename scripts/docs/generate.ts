@@ -129,6 +129,13 @@ const purposes: Keys<NodeFiles> = {
   startedArgs: "arguments with which each program was started",
   lock: "marks and records",
   newDatastoreMark: "exists while a bootstrap, restore or migration creates a datastore",
+  fence: {
+    armed: "exists while the node has promised to [stop its Pods](../high-availability.md#fencing) without its cluster",
+    permit: "exists while such a node may run Pods",
+    watchdog: "the watchdog that it uses",
+    servers: "the other API servers that a control plane asks",
+    unmounting: "exists while the volumes of stopped Pods are not safely unmounted",
+  },
   workerMark: "exists on workers",
   nodeToken: "token for the header `node-token`",
   rawfileStorage: "default of `local-storage.local-path`",

@@ -318,6 +318,15 @@ export const configKeys = {
     meaning: "`cis` applies the settings that the [CIS Kubernetes Benchmark](../hardening.md#the-profile-cis) scores",
   },
 
+  failover: {
+    type: "string",
+    default: "off",
+    newClusterDefault: "stateless",
+    stored: "kubelet.failover",
+    hidden: true,
+    meaning:
+      "`off`, `stateless` or `fenced`: which Pods [leave a dead node](../high-availability.md#workloads) within seconds",
+  },
   "cloud-provider": {
     type: "string",
     stored: "kubelet.cloud-provider",

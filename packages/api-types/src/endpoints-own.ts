@@ -8,6 +8,7 @@ import * as ceph from "./ceph.ts";
 import * as certificates from "./certificates.ts";
 import * as cluster from "./cluster.ts";
 import { type EndpointRules, endpoint } from "./endpoint.ts";
+import { failoverEvidenceResponse } from "./failover.ts";
 import { featureStates } from "./feature.ts";
 import { nodeHistory, nodeVersions } from "./history.ts";
 import * as images from "./images.ts";
@@ -78,6 +79,7 @@ export const ownEndpoints = {
     access: "trusted-control-plane",
     response: members.deadMembersResponse,
   }),
+  failoverEvidence: endpoint({ access: "trusted-control-plane", response: failoverEvidenceResponse }),
   /** The body contains the secret of a join token. */
   reserveMember: endpoint({
     access: "anyone",

@@ -16,6 +16,7 @@ export { type Fitted, fit, nearest, takesNull, type UnknownKey, withoutWrappers 
 export type { AccessRule } from "./endpoint.ts";
 export * from "./endpoints.ts";
 export * from "./envelope.ts";
+export type { Evidence } from "./failover.ts";
 export * from "./feature.ts";
 export * from "./history.ts";
 export * from "./images.ts";

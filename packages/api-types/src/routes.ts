@@ -65,6 +65,7 @@ export const routes = {
   highAvailability: { method: "GET", path: "/1.0/k8sd/high-availability" },
   listMembers: { method: "GET", path: "/1.0/k8sd/members" },
   deadMembers: { method: "GET", path: "/1.0/k8sd/members/dead" },
+  failoverEvidence: { method: "GET", path: "/1.0/k8sd/members/evidence" },
   reserveMember: { method: "POST", path: "/1.0/k8sd/members/reserve" },
   prepareMember: { method: "POST", path: "/1.0/k8sd/members/prepare" },
   checkPorts: { method: "POST", path: "/1.0/k8sd/members/ports" },

@@ -24,6 +24,11 @@ if (process.argv[2] === "x-print-shim-pids") {
   process.exit(await runPrintShims(process.argv.slice(3), process.env));
 }
 
+if (process.argv[2] === "x-fence") {
+  const { runFence } = await import("./subsystems/failover/fence/command.ts");
+  process.exit(await runFence(process.argv.slice(3), process.env));
+}
+
 if (process.argv[2] === "x-inspect") {
   const { runInspect } = await import("./subsystems/status/inspect/command.ts");
   process.exit(await runInspect(process.argv.slice(3), process.env));

@@ -134,6 +134,7 @@ describe("the staged tree", () => {
       "k8s",
       "k8s-apiserver-proxy",
       "k8s-datastore",
+      "k8s-fence",
       "k8s-virtual-ip",
       "k8sd",
       "node",

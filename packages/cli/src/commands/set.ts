@@ -14,7 +14,7 @@ export function setCommand(deps: CliDeps): Command {
   const command = subcommand("set", "Set cluster configuration", deps)
     .argument(
       "<key=value...>",
-      "keys of 'k8s get', cloud-provider or annotations; args.COMPONENT+=--name=value adds an argument, args.COMPONENT-=--name removes it",
+      "keys of 'k8s get', failover, cloud-provider or annotations; args.COMPONENT+=--name=value adds an argument, args.COMPONENT-=--name removes it",
     )
     .option("--force", "allow a change that switches the encryption of Secrets off");
   return changeFlags(command).action(

@@ -12,6 +12,7 @@ import { createCeph } from "../subsystems/ceph/ceph.ts";
 import { createCertificates } from "../subsystems/certificates/certificates.ts";
 import { createConfiguration } from "../subsystems/configuration/configuration.ts";
 import { createDatastore } from "../subsystems/datastore/datastore.ts";
+import { createFailover } from "../subsystems/failover/failover.ts";
 import { createFeatures } from "../subsystems/features/features.ts";
 import { createImages } from "../subsystems/images/images.ts";
 import { createMembership } from "../subsystems/membership/membership.ts";
@@ -65,6 +66,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   const recovery = add("recovery", createRecovery).api;
   add("address", createAddress, { recovery });
   add("backup", createBackup);
+  add("failover", createFailover);
   add("repair", createRepair);
   add("security", createSecurity);
   const status = add("status", createStatus, { network, datastore }).api;

@@ -3,6 +3,7 @@ import { containerd } from "./containerd.ts";
 import { etcd } from "./etcd.ts";
 import { k8sApiserverProxy } from "./k8s-apiserver-proxy.ts";
 import { k8sDatastore } from "./k8s-datastore.ts";
+import { k8sFence } from "./k8s-fence.ts";
 import { kubeApiserver } from "./kube-apiserver.ts";
 import { kubeControllerManager } from "./kube-controller-manager.ts";
 import { kubeProxy } from "./kube-proxy.ts";
@@ -18,6 +19,7 @@ export const allComponents: readonly ComponentSpec[] = [
   k8sApiserverProxy,
   kubeControllerManager,
   kubeScheduler,
+  k8sFence,
   kubelet,
   kubeProxy,
 ];

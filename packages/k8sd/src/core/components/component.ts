@@ -38,6 +38,8 @@ export interface NodeSpec {
   readonly oidc?: OidcSpec;
   /** Set when k8sd has keys for the cluster's Secret objects. */
   readonly encryptsSecrets?: true;
+  /** Set when the node stops its Pods without its cluster. */
+  readonly isFenced?: true;
   readonly datastore: DatastoreSpec;
   /** The CA keys on this node, with which kube-controller-manager can sign. */
   readonly signing: Signing;

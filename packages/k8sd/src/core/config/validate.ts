@@ -7,6 +7,7 @@ import { argumentProblems } from "./arguments.ts";
 import { bgpPeerProblems } from "./bgp-peers.ts";
 import { datastoreServers } from "./datastore-servers.ts";
 import { encryptionProblems } from "./encryption.ts";
+import { failoverProblems } from "./failover.ts";
 import { ingressProblems } from "./ingress.ts";
 import { loadBalancerOverlaps, loadBalancerValues, missingBgpKeys } from "./load-balancer.ts";
 import { oidcProblems } from "./oidc.ts";
@@ -250,6 +251,7 @@ const rules: readonly Rule[] = [
   oidcProblems,
   encryptionProblems,
   routingProblems,
+  failoverProblems,
   securityProfile,
   apiAddressProblems,
 ];

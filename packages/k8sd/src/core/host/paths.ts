@@ -103,6 +103,14 @@ export function createPaths(options: PathsOptions) {
     lock,
     /** While it exists, `run-service` lets a datastore start without data. */
     newDatastoreMark: join(lock, "new-datastore"),
+    /** State of `k8s-fence`. `run-service` holds kubelet back while `armed` exists and `permit` does not. */
+    fence: {
+      armed: join(lock, "fence-armed"),
+      permit: join(root, "run/k8s-fence/permit"),
+      watchdog: join(root, "run/k8s-fence/watchdog"),
+      servers: join(root, "run/k8s-fence/servers"),
+      unmounting: join(root, "run/k8s-fence/unmounting"),
+    },
     workerMark: join(lock, "worker"),
     nodeToken: join(snapCommon, "node-token"),
     rawfileStorage: join(snapCommon, "rawfile-storage"),

@@ -82,6 +82,10 @@ interface WriteOptions extends CallOptions {
 export interface DeleteOptions extends CallOptions {
   /** Deletes only the object with this UID. A new object with the same name causes an error of kind "conflict". */
   readonly uid?: string;
+  /** Deletes only this version of the object, with the same error otherwise. */
+  readonly resourceVersion?: string;
+  /** 0 does not wait until kubelet confirms the end of a Pod. */
+  readonly graceSeconds?: number;
 }
 
 /** Owns the fields of applied objects. */
@@ -197,7 +201,11 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
     delete: async (resource, ref, options) => {
       const path = resourcePath(resource, ref);
       try {
-        const body = options.uid === undefined ? {} : { body: { preconditions: { uid: options.uid } } };
+        const { uid, resourceVersion, graceSeconds } = options;
+        const isPlain = (uid ?? resourceVersion ?? graceSeconds) === undefined;
+        const body = isPlain
+          ? {}
+          : { body: { preconditions: { uid, resourceVersion }, gracePeriodSeconds: graceSeconds } };
         await json({ what: `delete ${title(resource, ref)}`, method: "DELETE", path, ...body }, options);
         return true;
       } catch (error) {

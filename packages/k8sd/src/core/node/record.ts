@@ -95,13 +95,9 @@ export function datastoreService(spec: NodeSpec): string | undefined {
 /** The node's services in stages. Each stage starts when the services of the previous one are ready. */
 export function serviceStages(input: LocalNode): readonly (readonly string[])[] {
   const kubeProxy = input.spec.network.kubeProxyEnabled ? ["kube-proxy"] : [];
+  const ofPods = [...(input.spec.isFenced ? ["k8s-fence"] : []), "kubelet", ...kubeProxy];
   if (input.spec.role === "worker") {
-    return input.kubernetes
-      ? [
-          ["containerd", "k8s-apiserver-proxy"],
-          ["kubelet", ...kubeProxy],
-        ]
-      : [];
+    return input.kubernetes ? [["containerd", "k8s-apiserver-proxy"], ofPods] : [];
   }
   const datastore = datastoreService(input.spec);
   const stages = [
@@ -110,7 +106,7 @@ export function serviceStages(input: LocalNode): readonly (readonly string[])[] 
       ? [
           // containerd depends on no other service, so it starts while kube-apiserver loads.
           ["kube-apiserver", "containerd"],
-          ["kube-controller-manager", "kube-scheduler", "kubelet", ...kubeProxy],
+          ["kube-controller-manager", "kube-scheduler", ...ofPods],
         ]
       : []),
   ];

@@ -5,6 +5,7 @@ import { defaultPauseImage } from "../components/pause-image.ts";
 import { virtualIpOf } from "../config/api-addresses.ts";
 import { clusterArguments } from "../config/arguments.ts";
 import { applyDefaults } from "../config/defaults.ts";
+import { failoverLevel } from "../config/failover.ts";
 import type { ResolvedClusterConfig } from "../config/types.ts";
 import { isPostgresUrl, withoutPassword } from "../datastore/external/postgres-url.ts";
 import type { Host } from "../host/host.ts";
@@ -68,6 +69,7 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"]
     authorizationMode: config.apiserver["authorization-mode"],
     ...(role === "control-plane" && config.oidc.issuer !== "" ? { oidc: config.oidc } : {}),
     ...(config.apiserver["encrypt-secrets"] === true && { encryptsSecrets: true }),
+    ...(failoverLevel(config) === "fenced" && { isFenced: true }),
     datastore: withServers(record, config),
     signing: record.signing,
     kubelet: {

@@ -7,6 +7,7 @@ import type { Logger } from "pino";
 import { defaultPorts } from "../config/defaults.ts";
 import type { LedgerView } from "../ledger/records.ts";
 import type { PeerCache } from "../mesh/address-book.ts";
+import type { LivenessChange } from "../mesh/detector.ts";
 import type { NodeLinks } from "../mesh/links.ts";
 import type { Liveness } from "../mesh/member-table.ts";
 import type { Mesh, MeshMember } from "../mesh/mesh.ts";
@@ -42,6 +43,8 @@ export interface MemberMesh {
   publish(view: LedgerView): void;
   /** Undefined without a mesh. */
   liveness(): ReadonlyMap<string, Liveness> | undefined;
+  /** Calls the listener after each change of a member's liveness, for as long as the daemon runs. */
+  onLiveness(listener: (change: LivenessChange) => void): void;
   /** Epoch of live peers that were heard from recently; undefined without such peers. */
   epoch(): number | undefined;
   /** True while this node's replica of the ledger is as new as that of a live control plane. */
@@ -79,6 +82,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
   let publishTimer: NodeJS.Timeout | undefined;
   let publishedAt = Number.NEGATIVE_INFINITY;
   let lastAddress: string | undefined;
+  const listeners = new Set<(change: LivenessChange) => void>();
 
   function schedulePublish(): void {
     publishTimer ??= setTimeout(publishNow, Math.max(0, publishedAt + publishIntervalMs - performance.now()));
@@ -128,7 +132,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
       throw error;
     }
     const stop = new AbortController();
-    const readers = Promise.all([follow(mesh, input, stop.signal), logChanges(mesh, stop.signal)]);
+    const readers = Promise.all([follow(mesh, input, stop.signal), reportChanges(mesh, stop.signal)]);
     running = { mesh, stop, readers, members };
     lastAddress = meshAddresses(spec).join();
     refusedBefore = 0;
@@ -154,8 +158,9 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
     }
   }
 
-  async function logChanges(mesh: Mesh, signal: AbortSignal): Promise<void> {
+  async function reportChanges(mesh: Mesh, signal: AbortSignal): Promise<void> {
     for await (const { id, before, now } of mesh.changes(signal)) {
+      for (const listener of listeners) listener({ id, before, now });
       const name = roster.members().find((member) => member.id === id)?.name;
       if (now === "dead" || before === "dead")
         log.info({ member: name ?? id, before, now }, "Liveness of a member changed");
@@ -230,6 +235,7 @@ export function createMemberMesh(deps: MemberMeshDeps): MemberMesh {
       schedulePublish();
     },
     liveness: () => running?.mesh.view(),
+    onLiveness: (listener) => void listeners.add(listener),
     epoch: () => {
       if (running === undefined || deps.now() - lastHeard(running.mesh) >= silentMs) return undefined;
       const { epoch, revision } = running.mesh.replica.head;

@@ -3,6 +3,7 @@ import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { stoppedAnnotation } from "../../core/kube/node-readiness.ts";
 import { type Node, nodes, type Pod, pods, type Resource } from "../../core/kube/resources.ts";
+import { type NewReadiness, setReadiness } from "../../core/kube/set-readiness.ts";
 
 /** The cluster may be down, which must not keep a node from stopping. */
 const informMs = 15_000;
@@ -19,23 +20,26 @@ export async function informCluster(
   abort: AbortSignal,
 ): Promise<void> {
   const signal = withDeadline(abort, informMs);
-  const at = new Date(now).toISOString();
-  const notReady = { type: "Ready", status: "False", reason: "Stopped", message, lastTransitionTime: at };
+  const notReady = { status: "False", reason: "Stopped", message, now } as const;
 
-  async function markNotReady(resource: Resource<Node | Pod>, object: Node | Pod, changes: object = {}): Promise<void> {
-    const { name = "", namespace, resourceVersion } = object.metadata ?? {};
+  async function markNotReady(
+    resource: Resource<Node | Pod>,
+    object: Node | Pod,
+    changes: Pick<NewReadiness, "annotations"> = {},
+  ): Promise<void> {
+    const { name = "", namespace } = object.metadata ?? {};
     const ref = { name, ...(namespace === undefined ? {} : { namespace }) };
-    const others = [...(object.status?.conditions ?? [])].filter(({ type }) => type !== "Ready");
-    const patch = { metadata: { resourceVersion, ...changes }, status: { conditions: [...others, notReady] } };
     try {
-      await kube.patch(resource, { ...ref, subresource: "status" }, patch, { signal });
+      await setReadiness(kube, resource, object, { ...notReady, ...changes }, signal);
     } catch (error) {
       if (isKind(error, "conflict")) return markNotReady(resource, await kube.get(resource, ref, { signal }), changes);
       if (!isKind(error, "not-found")) throw error;
     }
   }
 
-  await markNotReady(nodes, await kube.get(nodes, { name }, { signal }), { annotations: { [stoppedAnnotation]: at } });
+  await markNotReady(nodes, await kube.get(nodes, { name }, { signal }), {
+    annotations: { [stoppedAnnotation]: new Date(now).toISOString() },
+  });
   const { items } = await kube.list(pods, { signal, fieldSelector: `spec.nodeName=${name},status.phase=Running` });
   await Promise.all(items.map((pod) => markNotReady(pods, pod)));
 }

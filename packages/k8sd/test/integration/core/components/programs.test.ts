@@ -49,7 +49,7 @@ const nodes: readonly NodeSpec[] = [
 describe.skipIf(!existsSync(join(bin, "kube-apiserver")))("the Kubernetes programs", () => {
   const upstream = allComponents
     // Our own programs have no --help. Their tests start them with their arguments.
-    .filter(({ name }) => name !== "k8s-datastore" && name !== "k8s-apiserver-proxy")
+    .filter(({ name }) => !name.startsWith("k8s-"))
     .map((component) => ({ component, name: component.name }));
 
   test.each(upstream)("$name accepts all of its arguments", async ({ component, name }) => {
