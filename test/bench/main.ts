@@ -3,6 +3,7 @@ import { parseArgs } from "node:util";
 import { benchApi } from "./api.ts";
 import { benchBootstrap } from "./bootstrap.ts";
 import { benchDatastore } from "./datastore.ts";
+import { benchFailover } from "./failover.ts";
 import { benchFeatures } from "./features.ts";
 import { benchHttp2 } from "./http2.ts";
 import { benchMesh } from "./mesh.ts";
@@ -17,6 +18,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   api: benchApi,
   bootstrap: benchBootstrap,
   datastore: benchDatastore,
+  failover: benchFailover,
   features: benchFeatures,
   http2: benchHttp2,
   mesh: benchMesh,
