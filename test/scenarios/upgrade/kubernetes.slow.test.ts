@@ -9,7 +9,7 @@ import { createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../membership/join/nodes.ts";
 import { startPod } from "../membership/join/pods.ts";
-import { createReleaseHost, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
+import { createReleaseHost, firstBuildMs, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -50,7 +50,7 @@ describe.skipIf(reason !== undefined)(
       for (const host of hosts) await becomesReady(host);
       for (const name of ["n1", "w1"]) await startPod(n1, `web-${name}`, name);
       containers = await runningContainers();
-    });
+    }, firstBuildMs);
     afterAll(async () => {
       await Promise.all(hosts.map((host) => host[Symbol.asyncDispose]()));
       await network?.[Symbol.asyncDispose]();

@@ -71,6 +71,9 @@ export async function createReleaseHost({
   }
 }
 
+/** For a hook that calls `stageEarlierPrograms`, which builds Kubernetes the first time. */
+export const firstBuildMs = 3_600_000;
+
 /** The programs of this repository with upstream programs of earlier releases. */
 export async function stageEarlierPrograms(staged: Staged): Promise<Staged> {
   const also = ["kubernetes-1.36", "containerd-2.1", "etcd-3.5"];

@@ -6,7 +6,7 @@ import type { Host } from "../../hosts/types.ts";
 import { createNodeNetwork } from "../../node.ts";
 import { type Staged, stagedForTests } from "../../stage.ts";
 import { startPod } from "../membership/join/pods.ts";
-import { createReleaseHost, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
+import { createReleaseHost, firstBuildMs, releaseOf, stageEarlierPrograms, stageRelease } from "./release-host.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -28,7 +28,7 @@ describe.skipIf(reason !== undefined)("a node that does not get ready with the n
     await becomesReady(n1);
     await startPod(n1, "web", "n1");
     before = await facts();
-  });
+  }, firstBuildMs);
   afterAll(async () => {
     await n1?.[Symbol.asyncDispose]();
     await network?.[Symbol.asyncDispose]();

@@ -7,7 +7,7 @@ import { hostsUnavailable } from "../../hosts/available.ts";
 import type { Host } from "../../hosts/types.ts";
 import { waitForDaemon } from "../../node.ts";
 import { findLost, startApiClient } from "./api-client.ts";
-import { releaseOf } from "./release-host.ts";
+import { firstBuildMs, releaseOf } from "./release-host.ts";
 import { createUpgradableCluster } from "./upgradable-cluster.ts";
 
 const reason = hostsUnavailable();
@@ -29,7 +29,7 @@ describe.skipIf(reason !== undefined)("an upgrade of Kubernetes on three control
 
   beforeAll(async () => {
     ({ hosts } = open.use(await createUpgradableCluster(names.slice(3))));
-  }, 1_200_000);
+  }, firstBuildMs);
   afterAll(() => open.disposeAsync());
 
   /** The state according to the first control plane that answers. */
