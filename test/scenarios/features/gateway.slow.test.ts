@@ -111,6 +111,33 @@ describe.skipIf(reason !== undefined)("the gateway alone, on the node's address"
     const version = () => fieldOf(host, "gateway", "http", ".metadata.resourceVersion");
     const isSteady = async () => (await version()) === (await delay(5_000).then(version));
     await expect.poll(isSteady, { timeout: 30_000 }).toBe(true);
+    // Also when its next write comes in another second.
+    const state = () => fieldOf(host, "gateway", "http", ".status}{.metadata.resourceVersion");
+    const before = await state();
+    const manager = await fieldOf(
+      host,
+      "--show-managed-fields",
+      "gateway/http",
+      '.metadata.managedFields[?(@.subresource=="status")].manager',
+    );
+    const later = {
+      "conditions/1/status": "True",
+      "conditions/1/lastTransitionTime": "2100-01-01T00:00:00Z",
+      "listeners/0/conditions/0/lastTransitionTime": "2100-01-01T00:00:00Z",
+    };
+    const patch = Object.entries(later).map(([path, value]) => ({ op: "replace", path: `/status/${path}`, value }));
+    await kubectl(
+      host,
+      "patch",
+      "gateway",
+      "http",
+      "--subresource=status",
+      `--field-manager=${manager}`,
+      "--type=json",
+      "-p",
+      JSON.stringify(patch),
+    );
+    expect(await state()).toBe(before);
     await host.run("k8s", "set", "load-balancer.node-addresses=true");
     await expect.poll(programmed, soon).toBe("Programmed");
   });

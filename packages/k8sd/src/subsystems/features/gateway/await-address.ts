@@ -15,6 +15,16 @@ const replacements = Object.entries(waiting).map(
 );
 const isProgrammed = 'each.type == "Programmed" && each.status == "True"';
 
+/** Traefik writes again after each correction. With fixed times, that write changes nothing, which ends the loop. */
+const since = `(oldObject.status.conditions.filter(each, each.reason == "${waiting.reason}") + object.status.conditions)[0].lastTransitionTime`;
+const fixTimes = (conditions: string, path: string): string =>
+  `${conditions}.transformList(index, each, JSONPatch{op: "replace", path: ${path} + string(index) + "/lastTransitionTime", value: ${since}})`;
+const ofListener = fixTimes("listener.conditions", '"/status/listeners/" + string(at) + "/conditions/"');
+const timePatches = [
+  fixTimes("object.status.conditions", '"/status/conditions/"'),
+  `object.status.?listeners.orValue([]).transformList(at, listener, ${ofListener}).flatten()`,
+];
+
 /**
  * Keeps a Gateway from being `Programmed` without an address. Traefik reports that condition regardless and would overwrite a
  * correction, so the API server corrects each of its writes.
@@ -44,7 +54,10 @@ export function awaitAddress(classNames: readonly string[]): readonly Manifest[]
           { name: "no-address", expression: "size(object.status.?addresses.orValue([])) == 0" },
           { name: "programmed", expression: `object.status.conditions.exists(each, ${isProgrammed})` },
         ],
-        mutations: [{ patchType: "JSONPatch", jsonPatch: { expression } }],
+        mutations: [expression, ...timePatches].map((each) => ({
+          patchType: "JSONPatch",
+          jsonPatch: { expression: each },
+        })),
       },
     },
     { apiVersion, kind: "MutatingAdmissionPolicyBinding", metadata: { name }, spec: { policyName: name } },
