@@ -66,6 +66,6 @@ describe.skipIf(reason !== undefined)("failover in a new cluster", () => {
     await worker.boot();
     await waitForDaemon(worker);
     await expect.poll(() => placesOf(founder), slowly).toEqual({ ...atFirst, web: "ready on n1" });
-    expect(await statusText(founder)).not.toContain("is dead");
+    await expect.poll(() => statusText(founder), slowly).not.toContain("is dead");
   });
 });

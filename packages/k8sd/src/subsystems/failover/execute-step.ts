@@ -10,8 +10,6 @@ import type { Step } from "./plan.ts";
 export interface StepContext {
   readonly kube: Pick<KubeClient, "list" | "patch" | "delete">;
   readonly node: Node;
-  /** The verdict as a sentence. */
-  readonly message: string;
   /** Milliseconds since the Unix epoch. */
   readonly now: number;
   readonly signal: AbortSignal;
@@ -24,9 +22,10 @@ export interface Outcome {
 }
 
 const reason = "NodeDead";
+const message = "its kubelet has not reported since the machine stopped responding";
 
 export async function executeStep(step: Step, context: StepContext): Promise<Outcome> {
-  const { kube, node, message, now, signal } = context;
+  const { kube, node, now, signal } = context;
   const { name = "", resourceVersion } = node.metadata ?? {};
   const patchNode = (metadata: object, spec?: object): Promise<Outcome> =>
     changeEach([node], () =>

@@ -109,7 +109,7 @@ export function failOverNodes<Member extends Judged>(deps: FailoverDeps<Member>)
     const evidence = describeVerdict(verdict);
     const failures: unknown[] = [];
     for (const step of steps) {
-      const { changed, errors } = await executeStep(step, { kube, node, message: evidence, now: deps.now(), signal });
+      const { changed, errors } = await executeStep(step, { kube, node, now: deps.now(), signal });
       failures.push(...errors);
       const decided = { kind: step.kind, node, pods: "pods" in step ? changed : [], evidence };
       if (changed.length > 0) void recordDecision(decided, kube, deps, stop);

@@ -26,7 +26,6 @@ export function releaseNodes(deps: ReleaseDeps): Controller {
   /** @returns false while Pods have to go first */
   async function release(node: Node, kube: KubeClient, signal: AbortSignal): Promise<boolean> {
     const { name = "", resourceVersion } = node.metadata ?? {};
-    const evidence = `${name} is alive again`;
     const { items } = await kube.list(pods, { fieldSelector: `spec.nodeName=${name}`, signal });
     const left = items.filter(leavesFencedNode);
     // Its kubelet must not start a Pod that another control plane is about to delete.
@@ -34,7 +33,7 @@ export function releaseNodes(deps: ReleaseDeps): Controller {
       if (!isFencedByUs(await kube.get(nodes, { name }, { signal }))) return false;
       const { changed, errors } = await executeStep(
         { kind: "delete-pods", pods: left },
-        { kube, node, message: evidence, now: deps.now(), signal },
+        { kube, node, now: deps.now(), signal },
       );
       if (changed.length > 0)
         await recordDecision(
@@ -51,7 +50,12 @@ export function releaseNodes(deps: ReleaseDeps): Controller {
     );
     const metadata = { resourceVersion, labels: { [fencedLabel]: null }, annotations: { [fencingAnnotation]: null } };
     await kube.patch(nodes, { name }, { metadata, spec: { taints } }, { signal });
-    await recordDecision({ kind: "release-node", node, pods: [], evidence }, kube, deps, signal);
+    await recordDecision(
+      { kind: "release-node", node, pods: [], evidence: `${name} is alive again` },
+      kube,
+      deps,
+      signal,
+    );
     return true;
   }
 
