@@ -161,6 +161,8 @@ describe.skipIf(reason !== undefined)("a virtual IP with keepalived, without Kub
 
   test("changes to an IPv6 address, beside the name of a load balancer", async () => {
     const old = address;
+    // An earlier test has caused such messages on purpose.
+    const log = `journalctl -u ${unit} --since @${Math.floor(Date.now() / 1_000)}`;
     ({ address } = await setVirtualIp(all, "fd77::200"));
     await expect.poll(async () => (await holdersOf(old, all)).length, patience).toBe(0);
     await output(a, "set", "api.address=K8s.Example.com");
@@ -168,7 +170,7 @@ describe.skipIf(reason !== undefined)("a virtual IP with keepalived, without Kub
     await expect.poll(() => names(c, "apiserver"), patience).toContain("DNS:k8s.example.com");
     await awaitStandby(all);
     await awaitHolder(address, all);
-    for (const host of all) expect(await shell(host, `journalctl -u ${unit} -n 30`)).not.toMatch(/TTL|invalid/i);
+    for (const host of all) expect(await shell(host, log)).not.toMatch(/TTL|invalid/i);
   });
 
   test("leaves nothing behind on a node that leaves, and after it is switched off", async () => {
