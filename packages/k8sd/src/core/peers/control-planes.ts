@@ -5,7 +5,6 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { hostPort, splitHostPort, urlHost } from "@k8sd/lib/address.ts";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import { isIp } from "@k8sd/lib/ip.ts";
-import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { NodeSpec } from "../components/component.ts";
 import { datastoreKind } from "../components/datastore-kind.ts";
 import { readWalPosition } from "../datastore/etcd/wal.ts";
@@ -15,6 +14,7 @@ import type { NodeKey } from "../node/key.ts";
 import type { LocalNode, Self } from "../node/record.ts";
 import type { IdentityStore } from "../node-db/identity.ts";
 import { fingerprint } from "../pki/fingerprint.ts";
+import { askEach } from "./ask-each.ts";
 import { createPeerClient, type PeerClient } from "./client.ts";
 import type { Roster } from "./roster.ts";
 
@@ -32,8 +32,6 @@ export interface ControlPlanePeersDeps {
 
 /** A quorum answers within milliseconds; an election takes up to two seconds. */
 const quorumMs = 2_500;
-/** Longer than `quorumMs`, because other control planes check their own quorum first. */
-const answerMs = 8_000;
 
 /** The state of the cluster's data on this node and on the other control planes. */
 export interface ControlPlanePeers {
@@ -87,22 +85,10 @@ export function createControlPlanePeers(deps: ControlPlanePeersDeps): ControlPla
   }
 
   /** Asks all other control planes in parallel. */
-  async function askAll<N extends EndpointName>(
-    self: Self,
-    question: N,
-    signal: AbortSignal,
-  ): Promise<readonly Told<ResponseOf<N>>[]> {
-    return Promise.all(
-      known(self).map(async ({ name, address }): Promise<Told<ResponseOf<N>>> => {
-        try {
-          const answer = await (await clientFor(address)).ask(question, undefined, withDeadline(signal, answerMs));
-          return { name, address, answer };
-        } catch (error) {
-          signal.throwIfAborted();
-          return { name, address, problem: errorText(error) };
-        }
-      }),
-    );
+  function askAll<N extends EndpointName>(self: Self, question: N, signal: AbortSignal) {
+    const ask = async ({ address }: { readonly address: string }, until: AbortSignal): Promise<ResponseOf<N>> =>
+      (await clientFor(address)).ask(question, undefined, until);
+    return askEach(known(self), ask, signal);
   }
 
   function epoch({ id, clusterId, node: { spec, epoch: own = 1, recovery } }: Self): ClusterEpoch {
@@ -143,9 +129,9 @@ export function createControlPlanePeers(deps: ControlPlanePeersDeps): ControlPla
     },
 
     others: async (self, signal) =>
-      (await askAll(self, "datastoreCopy", signal)).flatMap(({ name, address, answer, problem }): Answer[] => {
-        if (answer === undefined) return [{ name, address, ...(problem === undefined ? {} : { problem }) }];
-        return answer.id === self.id ? [] : [{ name: answer.name, address, copy: answer }];
+      (await askAll(self, "datastoreCopy", signal)).flatMap(({ peer, answer, error }): Answer[] => {
+        if (answer === undefined) return [{ ...peer, problem: errorText(error) }];
+        return answer.id === self.id ? [] : [{ name: answer.name, address: peer.address, copy: answer }];
       }),
 
     peers: () => {
@@ -159,13 +145,6 @@ export function createControlPlanePeers(deps: ControlPlanePeersDeps): ControlPla
         .flatMap(({ id, addresses: [address] }) => (address !== undefined && (same.get(id) ?? first) ? [address] : []));
     },
   };
-}
-
-interface Told<T> {
-  readonly name: string;
-  readonly address: string;
-  readonly answer?: T;
-  readonly problem?: string;
 }
 
 function isSame({ cluster }: ClusterEpoch, { clusterId, node: { epoch = 1, recovery } }: Self): boolean {

@@ -5,6 +5,7 @@ import type { KubeClient } from "../../core/kube/kube-client.ts";
 import { nodes, pods } from "../../core/kube/resources.ts";
 import type { Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { askEach } from "../../core/peers/ask-each.ts";
 import type { Changes } from "./changes.ts";
 import { executeStep } from "./execute-step.ts";
 import { hasWatchdog } from "./fence/marks.ts";
@@ -62,10 +63,8 @@ export function failOverNodes<Member extends Judged>(deps: FailoverDeps<Member>)
 
   async function askOthers(signal: AbortSignal): Promise<readonly (readonly [string, View])[]> {
     const others = deps.alive().filter(({ id, role }) => id !== self && role === "control-plane");
-    const answers = await Promise.allSettled(
-      others.map(async (each) => [each.id, await deps.askView(each, withDeadline(signal, askMs))] as const),
-    );
-    return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+    const asked = await askEach(others, deps.askView, signal, askMs);
+    return asked.flatMap(({ peer, answer }) => (answer === undefined ? [] : [[peer.id, answer] as const]));
   }
 
   async function run(level: Facts["level"], signal: AbortSignal, stop: AbortSignal): Promise<void> {

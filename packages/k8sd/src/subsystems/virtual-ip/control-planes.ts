@@ -1,9 +1,7 @@
 import type { EndpointName, ResponseOf } from "@k8sd/api-types";
-import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { Core } from "../../core/core.ts";
+import { askEach } from "../../core/peers/ask-each.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
-
-const answerMs = 8_000;
 
 /** Includes those that are joining, so that they hear the holder before they start to take part. */
 export function otherControlPlanes({ members, self }: Pick<Core, "members" | "self">): readonly KnownMember[] {
@@ -17,22 +15,14 @@ export interface Answer<T> {
   readonly error?: unknown;
 }
 
-export function askControlPlanes<N extends EndpointName>(
+export async function askControlPlanes<N extends EndpointName>(
   deps: Pick<Core, "members" | "self" | "copies">,
   question: N,
   body: unknown,
   signal: AbortSignal,
 ): Promise<readonly Answer<ResponseOf<N>>[]> {
   const active = otherControlPlanes(deps).filter(({ state }) => state === "active");
-  return Promise.all(
-    active.map(async ({ name, k8sdAddress }) => {
-      try {
-        const client = await deps.copies.clientFor(k8sdAddress);
-        return { name, answer: await client.ask(question, body, withDeadline(signal, answerMs)) };
-      } catch (error) {
-        signal.throwIfAborted();
-        return { name, error };
-      }
-    }),
-  );
+  const ask = async ({ k8sdAddress }: KnownMember, until: AbortSignal): Promise<ResponseOf<N>> =>
+    (await deps.copies.clientFor(k8sdAddress)).ask(question, body, until);
+  return (await askEach(active, ask, signal)).map(({ peer, ...outcome }) => ({ name: peer.name, ...outcome }));
 }
