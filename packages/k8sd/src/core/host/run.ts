@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
+import { isTimeout } from "@k8sd/lib/wait.ts";
 import { execa } from "execa";
 import type { RunOptions, RunResult } from "./host.ts";
 import { dropOomProtection } from "./oom-score.ts";
@@ -36,9 +37,9 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
     });
     dropOomProtection(child.pid);
     const result = await child;
-    options.signal.throwIfAborted();
-
     const { stdout, stderr, exitCode } = result;
+    if (isTimeout(options.signal)) throw failure("timeout", argv, "it did not end in time", stderr || stdout);
+    options.signal.throwIfAborted();
     if (result.timedOut) {
       throw failure("timeout", argv, `it did not end within ${timeoutMs / 1000} s`, stderr || stdout);
     }

@@ -52,6 +52,13 @@ describe("run", () => {
     ).rejects.toMatchObject({ kind: "timeout" });
   });
 
+  test("names the command when the caller's deadline ends it", async () => {
+    await expect(run(["sleep", "300"], { signal: AbortSignal.timeout(100) })).rejects.toMatchObject({
+      kind: "timeout",
+      message: "cannot run sleep 300: it did not end in time",
+    });
+  });
+
   test("kills a command that prints too much", async () => {
     await expect(run(["yes"], { signal, timeoutMs: 20_000 })).rejects.toMatchObject({
       message: expect.stringContaining("printed more than"),
