@@ -123,26 +123,32 @@ function createListener(
   { handler, drainTimeoutMs }: MemberParts,
 ): Pick<MemberRuntime, "open" | "reload" | "close"> {
   let listener: TlsListener | undefined;
+  let boundTo = "";
   const members: Members = {
     hasAddress: (address) => isLoopback(address) || core.members().some(({ addresses }) => addresses.includes(address)),
     hasKey: (key) => core.roster.keys().has(key) || core.roster.workerKeys().has(key),
   };
+
+  async function close(): Promise<void> {
+    const open = listener;
+    listener = undefined;
+    await open?.close(drainTimeoutMs);
+  }
+
   return {
     async open(address) {
-      if (listener !== undefined) return;
+      if (listener !== undefined && boundTo === address) return;
+      await close();
       const target = splitHostPort(address);
       if (target === undefined) throw new AppError("internal", `cannot listen on ${address}: it is not ip:port`);
       listener = await listenTls({ ...target, ...(await readListenerCertificates(core)), members }, handler);
+      boundTo = address;
       core.log.info({ address }, "Listening");
     },
     async reload() {
       const certificates = await readListenerCertificates(core);
       listener?.reload(certificates);
     },
-    async close() {
-      const open = listener;
-      listener = undefined;
-      await open?.close(drainTimeoutMs);
-    },
+    close,
   };
 }

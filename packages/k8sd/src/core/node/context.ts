@@ -13,7 +13,7 @@ import type { LocalNode, Self } from "./record.ts";
 
 /** The parts of k8sd that run only on a member of a cluster: listener, connections and controllers. */
 export interface MemberRuntime {
-  /** Opens the listener for other nodes. Idempotent. */
+  /** Opens the listener for other nodes, or moves it to this address. Idempotent. */
   open(address: string): Promise<void>;
   /** Makes an open listener use the present certificates. */
   reload(): Promise<void>;

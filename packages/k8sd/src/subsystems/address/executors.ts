@@ -150,14 +150,8 @@ export function createAddressExecutors(deps: AddressDeps): Executors<AddressStep
     },
 
     "move-listener": {
-      run: async (_step, context) => {
-        await deps.runtime.close();
-        await deps.runtime.open(listenAddressOf(context.input.after.spec));
-      },
-      undo: async (_step, context) => {
-        await deps.runtime.close();
-        await deps.runtime.open(listenAddressOf(context.input.before.spec)).catch(ignored(context));
-      },
+      run: (_step, { input }) => deps.runtime.open(listenAddressOf(input.after.spec)),
+      undo: (_step, context) => deps.runtime.open(listenAddressOf(context.input.before.spec)).catch(ignored(context)),
     },
 
     "tell-cluster": {

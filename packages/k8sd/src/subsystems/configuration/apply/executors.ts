@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import { errorText } from "@k8sd/lib/app-error.ts";
 import type { ComponentSpec, NodeSpec } from "../../../core/components/component.ts";
 import type { SavedFiles } from "../../../core/host/services/service-files.ts";
-import { listenAddressOf } from "../../../core/ledger/member-addresses.ts";
 import { awaitService } from "../../../core/node/await-service.ts";
 import type { MemberRuntime, NodeContext } from "../../../core/node/context.ts";
 import { accessId, readAccessFiles, writeAccessFiles } from "../../../core/node/datastore-access.ts";
@@ -19,7 +18,7 @@ import type { UpdateInput, UpdateStep } from "./plan.ts";
 
 export interface UpdateDeps extends Pick<NodeContext, "host" | "log" | "now" | "seal"> {
   readonly identity: Pick<IdentityStore<LocalNode>, "commit">;
-  readonly runtime: Pick<MemberRuntime, "pause" | "close" | "resume">;
+  readonly runtime: Pick<MemberRuntime, "pause" | "resume">;
 }
 
 export function createUpdateExecutors(deps: UpdateDeps): Executors<UpdateStep, UpdateInput, undefined> {
@@ -103,7 +102,6 @@ export function createUpdateExecutors(deps: UpdateDeps): Executors<UpdateStep, U
         const { before, after } = context.input;
         if (isDeepStrictEqual(usedByMember(before), usedByMember(after))) return;
         await deps.runtime.pause();
-        if (listenAddressOf(before.spec) !== listenAddressOf(after.spec)) await deps.runtime.close();
         deps.runtime.resume();
       },
     },
