@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Role } from "../../../core/components/component.ts";
+import { virtualIpService } from "../../../core/components/keepalived.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
 import type { ServiceFiles } from "../../../core/host/services/service-files.ts";
 import type { LocalNode } from "../../../core/node/record.ts";
@@ -37,11 +38,13 @@ export function createPreview({ self, members, files }: PreviewDeps) {
     const nodes = [{ before: own, read: files }, ...others.map((member) => unreadNode(own, member))];
     const effects = await Promise.all(
       nodes.map(async ({ before, read }) => {
-        const changes = await findServiceChanges(before, changeNode(before, { config }), read);
+        const after = changeNode(before, { config });
+        const changes = await findServiceChanges(before, after, read);
+        const restarted = changes.filter(({ action }) => action !== "reload").map(({ service }) => service);
         return {
           node: before.name,
           files: changes.flatMap((change) => change.files),
-          services: changes.filter(({ action }) => action !== "reload").map(({ service }) => service),
+          services: before.spec.virtualIp === after.spec.virtualIp ? restarted : [...restarted, virtualIpService],
         };
       }),
     );

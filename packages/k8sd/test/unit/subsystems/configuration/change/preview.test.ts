@@ -32,3 +32,8 @@ test("lists no changes on other nodes for features", async () => {
   const effects = await preview({ ...node.config, dns: { ...node.config.dns, enabled: true } });
   expect(effects.map((effect) => effect.node)).toEqual(["n1"]);
 });
+
+test("lists keepalived on the control planes for a virtual IP", async () => {
+  const effects = await preview({ ...node.config, api: { "virtual-ip": "192.0.2.100" } });
+  expect(effects).toMatchObject([{ node: "n1", services: ["kube-apiserver", "k8s-virtual-ip"] }]);
+});
