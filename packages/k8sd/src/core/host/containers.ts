@@ -1,11 +1,10 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { errorCode } from "@k8sd/lib/app-error.ts";
 import { namesIn, readTextOrEmpty } from "@k8sd/lib/read-file.ts";
 import { poll } from "@k8sd/lib/wait.ts";
 import type { Host } from "./host.ts";
 import { type NodeDirectory, nodeDirectories } from "./node-directories.ts";
-import { processIds, readProcessFile, readProcessStat } from "./processes.ts";
+import { killProcess, processIds, readProcessFile, readProcessStat } from "./processes.ts";
 import { mountPoints, resolved } from "./remove-tree.ts";
 
 /**
@@ -76,11 +75,7 @@ async function childrenByParent(): Promise<ReadonlyMap<number, readonly number[]
 
 function killTree(pid: number, children: ReadonlyMap<number, readonly number[]>): void {
   for (const child of children.get(pid) ?? []) killTree(child, children);
-  try {
-    process.kill(pid, "SIGKILL");
-  } catch (error) {
-    if (errorCode(error) !== "ESRCH") throw error;
-  }
+  killProcess(pid);
 }
 
 /** Unmounts everything in the node's subdirectories, innermost first. Disks that users mounted beside them stay. */

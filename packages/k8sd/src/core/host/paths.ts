@@ -109,6 +109,7 @@ export function createPaths(options: PathsOptions) {
       permit: join(root, "run/k8s-fence/permit"),
       watchdog: join(root, "run/k8s-fence/watchdog"),
       servers: join(root, "run/k8s-fence/servers"),
+      refusal: join(root, "run/k8s-fence/refusal"),
       unmounting: join(root, "run/k8s-fence/unmounting"),
     },
     workerMark: join(lock, "worker"),

@@ -33,6 +33,15 @@ export async function readProcessFile(pid: number, file: string): Promise<string
   }
 }
 
+/** Does nothing when the process has ended. */
+export function killProcess(pid: number): void {
+  try {
+    process.kill(pid, "SIGKILL");
+  } catch (error) {
+    if (errorCode(error) !== "ESRCH") throw error;
+  }
+}
+
 /** Undefined when the process has ended. */
 export async function readProcessStat(pid: number): Promise<ProcessStat | undefined> {
   return parseProcessStat(await readProcessFile(pid, "stat"));

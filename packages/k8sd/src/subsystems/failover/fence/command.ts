@@ -7,8 +7,8 @@ import { createRun } from "../../../core/host/run.ts";
 import { searchPath } from "../../../core/host/search-path.ts";
 import { createFenceFiles } from "./files.ts";
 import { runGuard } from "./guard.ts";
+import { killPods } from "./kill-pods.ts";
 import { createFencePromise } from "./promise.ts";
-import { stopPods } from "./stop-pods.ts";
 import { createWatchdog, findWatchdog } from "./watchdog.ts";
 
 const stopPodsMs = 10_000;
@@ -33,7 +33,7 @@ export async function runFence(argv: readonly string[], env: NodeJS.ProcessEnv):
         promise: createFencePromise(values.node, { paths, files, log }),
         findWatchdog: (signal) => findWatchdog(run, signal),
         watchdog: createWatchdog,
-        stopPods: () => stopPods({ paths, run }, AbortSignal.timeout(stopPodsMs)),
+        stopPods: () => killPods({ paths, run }, AbortSignal.timeout(stopPodsMs)),
         uptime: () => uptime() * 1_000,
         log,
       },

@@ -19,6 +19,9 @@ export interface FenceFiles {
   /** On a control plane: URLs of the other API servers. k8sd writes them. */
   servers(): Promise<readonly string[] | undefined>;
   setServers(urls: readonly string[] | undefined): Promise<void>;
+  /** Why the API server refuses the node's promise. */
+  refusal(): Promise<string | undefined>;
+  setRefusal(reason: string | undefined): Promise<void>;
 }
 
 export function createFenceFiles({ fence }: Pick<Paths, "fence">): FenceFiles {
@@ -30,6 +33,7 @@ export function createFenceFiles({ fence }: Pick<Paths, "fence">): FenceFiles {
   /** These files are in memory, so that a stalled disk does not stall the guard. */
   async function write(path: string, value: unknown): Promise<void> {
     if (value === undefined) return rm(path, { force: true });
+    if ((await readTextOrEmpty(path)) === JSON.stringify(value)) return;
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await writeFile(`${path}.tmp`, JSON.stringify(value), { mode: 0o600 });
     await rename(`${path}.tmp`, path);
@@ -48,5 +52,7 @@ export function createFenceFiles({ fence }: Pick<Paths, "fence">): FenceFiles {
     setWatchdog: (found) => write(fence.watchdog, found),
     servers: () => read(fence.servers),
     setServers: (urls) => write(fence.servers, urls),
+    refusal: () => read(fence.refusal),
+    setRefusal: (reason) => write(fence.refusal, reason),
   };
 }

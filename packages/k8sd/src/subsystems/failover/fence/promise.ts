@@ -23,7 +23,7 @@ const callMs = 6_000;
 
 export interface PromiseDeps {
   readonly paths: Pick<Paths, "kubeconfig">;
-  readonly files: Pick<FenceFiles, "servers">;
+  readonly files: Pick<FenceFiles, "servers" | "setRefusal">;
   readonly log: Logger;
 }
 
@@ -60,13 +60,14 @@ export function createFencePromise(name: string, { paths, files, log }: PromiseD
     renew: (signal) =>
       withNode(signal, async (node, write) => {
         const renewal = renewalBy(node);
+        let refusal: string | undefined;
         if (renewal === "contested") await write("true");
         else if (renewal === "renewed" && node !== undefined && !hasWatchdog(node)) {
           // A webhook may refuse this until its own Pod runs here.
-          await write("true").catch((error: unknown) =>
-            log.warn({ error: errorText(error) }, "Cannot write the promise"),
-          );
+          refusal = await write("true").then(() => undefined, errorText);
+          if (refusal !== undefined) log.warn({ error: refusal }, "Cannot write the promise");
         }
+        await files.setRefusal(refusal);
         return renewal !== "revoked";
       }),
     withdraw: (signal) =>

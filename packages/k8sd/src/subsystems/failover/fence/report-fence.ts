@@ -2,6 +2,7 @@ import type { Notice, Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
 import type { Changes } from "../changes.ts";
 import type { FenceFiles } from "./files.ts";
+import { watchdogAnnotation } from "./marks.ts";
 import type { FencePromise } from "./promise.ts";
 
 export interface FenceReportDeps {
@@ -34,6 +35,11 @@ export function reportFence(deps: FenceReportDeps): Controller {
     if (found !== undefined && "problem" in found) {
       const message = `StatefulSets will not leave this node when it dies, because it has no watchdog: ${found.problem}`;
       return { reason: "NoWatchdog", message, harmless: true };
+    }
+    const refusal = isArmed ? await files.refusal() : undefined;
+    if (refusal !== undefined) {
+      const message = `StatefulSets will not leave this node when it dies, because it cannot annotate its Node with ${watchdogAnnotation}: ${refusal}`;
+      return { reason: "AnnotationRefused", message, harmless: true };
     }
     if (deps.controlPlanes() >= 3) return undefined;
     const message =

@@ -47,6 +47,8 @@ function start(given: { isArmed?: boolean; isConnected?: boolean; needsReset?: b
         setWatchdog: () => set({}),
         servers: async () => undefined,
         setServers: () => set({}),
+        refusal: async () => undefined,
+        setRefusal: () => set({}),
       },
       promise: {
         check: () => call(node.hasPromised),

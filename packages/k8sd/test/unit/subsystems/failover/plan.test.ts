@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Node, Pod } from "../../../../src/core/kube/resources.ts";
+import { sharedMounts } from "../../../../src/subsystems/failover/fence/kill-pods.ts";
 import { outOfService } from "../../../../src/subsystems/failover/fence/marks.ts";
 import { fencedAfterMs } from "../../../../src/subsystems/failover/fence/permit.ts";
-import { sharedMounts } from "../../../../src/subsystems/failover/fence/stop-pods.ts";
 import { isReplaceable, leavesFencedNode } from "../../../../src/subsystems/failover/movable-pods.ts";
 import { type Case, type Facts, graceMs, planFailover } from "../../../../src/subsystems/failover/plan.ts";
 

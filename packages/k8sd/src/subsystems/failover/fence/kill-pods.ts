@@ -1,10 +1,9 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { errorCode } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import { killContainers } from "../../../core/host/containers.ts";
 import type { Host } from "../../../core/host/host.ts";
-import { processIds, readProcessFile } from "../../../core/host/processes.ts";
+import { killProcess, processIds, readProcessFile } from "../../../core/host/processes.ts";
 import { mountPoints, resolved } from "../../../core/host/remove-tree.ts";
 
 /** Below kubelet's directory. */
@@ -24,14 +23,9 @@ export function sharedMounts(mounts: readonly string[], kubeletRoot: string): re
  * Kills kubelet and all containers, and unmounts their volumes. The permit must be gone, so that kubelet does not start again.
  * Throws when only a reset can fence the node.
  */
-export async function stopPods(host: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<void> {
+export async function killPods(host: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<void> {
   for (const pid of await processIds()) {
-    if (!(await readProcessFile(pid, "cmdline")).startsWith(`${join(host.paths.bin, "kubelet")}\0`)) continue;
-    try {
-      process.kill(pid, "SIGKILL");
-    } catch (error) {
-      if (errorCode(error) !== "ESRCH") throw error;
-    }
+    if ((await readProcessFile(pid, "cmdline")).startsWith(`${join(host.paths.bin, "kubelet")}\0`)) killProcess(pid);
   }
   await killContainers(host.paths.containerd.socket, signal);
   await unmountVolumes(host, signal);
@@ -40,13 +34,17 @@ export async function stopPods(host: Pick<Host, "paths" | "run">, signal: AbortS
 /** Otherwise the kernel would write its cache to a volume that has moved. */
 async function unmountVolumes({ paths, run }: Pick<Host, "paths" | "run">, signal: AbortSignal): Promise<void> {
   // An unmount that hangs is no longer in the list of mounts.
-  if (await exists(paths.fence.unmounting)) throw new Error("an earlier unmount has not succeeded");
+  if (await exists(paths.fence.unmounting)) throw new Error("an earlier unmount has not ended");
   const mounts = sharedMounts(await mountPoints(), await resolved(paths.kubeletRoot));
   if (mounts.length === 0) return;
   // kubelet keeps such a device open.
   if (mounts.some((mount) => mount.includes("/volumeDevices/"))) throw new Error("a raw block volume is attached");
-  await writeFile(paths.fence.unmounting, "", { mode: 0o600 });
   await run(["sync", "-f", ...mounts], { signal });
-  await run(["umount", ...mounts], { signal });
-  await rm(paths.fence.unmounting);
+  await writeFile(paths.fence.unmounting, "", { mode: 0o600 });
+  try {
+    await run(["umount", ...mounts], { signal });
+  } finally {
+    // A volume whose unmount was refused is still in the list.
+    if (!signal.aborted) await rm(paths.fence.unmounting);
+  }
 }
