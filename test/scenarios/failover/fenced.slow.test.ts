@@ -6,7 +6,7 @@ import { createNode, createNodeNetwork, waitForDaemon } from "../../node.ts";
 import { stagedForTests } from "../../stage.ts";
 import { joins, joinToken } from "../membership/join/nodes.ts";
 import { addWatchdog, type StandInWatchdog } from "./watchdog.ts";
-import { eventsOf, placesOf, runsOn, startWorkloads } from "./workloads.ts";
+import { eventsOf, placesOf, promiseOf, runsOn, startWorkloads } from "./workloads.ts";
 
 const reason = hostsUnavailable();
 if (reason !== undefined) console.log(`skipped: ${reason}`);
@@ -18,8 +18,6 @@ describe.skipIf(reason !== undefined)("failover=fenced, with a stand-in for the 
   let founder: Host;
   let worker: Host;
   let watchdog: StandInWatchdog;
-  const promiseOf = (node: string) =>
-    kubectl(founder, "get", "node", node, "-o", "jsonpath={.metadata.annotations.k8sd\\.io/watchdog}");
   const taints = () => kubectl(founder, "get", "node", "w1", "-o", "jsonpath={.spec.taints[*].key}");
   const set = async (setting: string) => expect(await k8s(founder, ["set", setting])).toMatchObject({ exitCode: 0 });
 
@@ -45,10 +43,10 @@ describe.skipIf(reason !== undefined)("failover=fenced, with a stand-in for the 
 
   test("only a node with a watchdog promises to stop its Pods", async () => {
     await set("failover=fenced");
-    await expect.poll(() => promiseOf("w1"), slowly).toBe("true");
+    await expect.poll(() => promiseOf(founder, "w1"), slowly).toBe("true");
     expect(await watchdog.isRunning()).toBe(true);
     await expect.poll(() => statusText(founder), slowly).toMatch(/has no watchdog: it runs in a container/);
-    expect(await promiseOf("n1")).toBe("");
+    expect(await promiseOf(founder, "n1")).toBe("");
   });
 
   test("a partitioned node stops its Pods before they start elsewhere, and returns by itself", async () => {
@@ -100,7 +98,7 @@ describe.skipIf(reason !== undefined)("failover=fenced, with a stand-in for the 
   test("another level stops the watchdog and withdraws the promise", async () => {
     await set("failover=off");
     await expect.poll(watchdog.isRunning, slowly).toBe(false);
-    expect([await promiseOf("w1"), await runsOn(worker, "db")]).toEqual(["", true]);
+    expect([await promiseOf(founder, "w1"), await runsOn(worker, "db")]).toEqual(["", true]);
     await expect.poll(() => statusText(founder), slowly).not.toContain("watchdog");
   });
 });

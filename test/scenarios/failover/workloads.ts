@@ -62,10 +62,14 @@ export async function placesOf(via: Host): Promise<Readonly<Record<string, strin
 }
 
 /** True when a process of the workload runs on this machine, whatever Kubernetes says. */
-export async function runsOn(host: Host, name: string): Promise<boolean> {
+export async function runsOn(host: Pick<Host, "tryRun">, name: string): Promise<boolean> {
   const { stdout } = await host.tryRun(["sh", "-c", `grep -lsxz WORKLOAD=${name} /proc/[0-9]*/environ`]);
   return stdout !== "";
 }
+
+/** "true" while the node promises to stop its Pods without the cluster. */
+export const promiseOf = (via: Host, node: string): Promise<string> =>
+  kubectl(via, "get", "node", node, "-o", "jsonpath={.metadata.annotations.k8sd\\.io/watchdog}");
 
 /** The reasons of k8sd's Events about a node. */
 export async function eventsOf(via: Host, node: string): Promise<readonly string[]> {
