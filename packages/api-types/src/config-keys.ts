@@ -327,6 +327,15 @@ export const configKeys = {
     meaning:
       "`off`, `stateless` or `fenced`: which Pods [leave a dead node](../high-availability.md#workloads) within seconds",
   },
+  "skip-elections": {
+    type: "boolean",
+    default: false,
+    newClusterDefault: true,
+    stored: "apiserver.skip-elections",
+    hidden: true,
+    meaning:
+      "run the only control plane of a cluster on SQLite [without leader elections](../datastore.md#leader-elections)",
+  },
   "cloud-provider": {
     type: "string",
     stored: "kubelet.cloud-provider",

@@ -23,7 +23,7 @@ describe.skipIf(reason !== undefined)("the status of a cluster that responds but
     const staged = await stagedForTests();
     lan = await createNodeNetwork(staged);
     [host, worker] = await Promise.all([createNode({ staged, network: lan }), createNode({ staged, network: lan })]);
-    await bootstrap(host, `extra-node-kube-controller-manager-args: { --leader-elect: "false" }\n${network}`);
+    await bootstrap(host, `extra-node-kube-scheduler-args: { --leader-elect: "true" }\n${network}`);
     await becomesReady(host);
     await joins(worker, "w1", await joinToken(host, "w1", "--worker"));
     await becomesReady(worker);
@@ -35,6 +35,13 @@ describe.skipIf(reason !== undefined)("the status of a cluster that responds but
   test("names a scheduler that hangs, and its command repairs it", async () => {
     await host.run("systemctl", "kill", "--signal=STOP", "k8s-kube-scheduler");
     await followAdvice(host, await onlyReason(host, /^LeasesRenewed: kube-scheduler has not renewed its lease[^;]*$/));
+    await becomesReady(host);
+  });
+
+  test("names a controller manager that hangs, although it has no lease", async () => {
+    expect(await kubectl(host, "get", "leases", "-n", "kube-system")).not.toContain("kube-controller-manager");
+    await host.run("systemctl", "kill", "--signal=STOP", "k8s-kube-controller-manager");
+    await followAdvice(host, await onlyReason(host, /^LeasesRenewed: kube-controller-manager does not respond[^;]*$/));
     await becomesReady(host);
   });
 

@@ -71,6 +71,8 @@ describe.skipIf(reason !== undefined)("Kubernetes during a migration of the data
   });
 
   test("continues while a second control plane joins a cluster with SQLite", async () => {
+    const schedulerArgs = () => founder.readFile("/var/snap/k8s/common/args/kube-scheduler");
+    await expect.poll(schedulerArgs).toContain('--leader-elect="false"');
     const token = await joinToken(founder, "n2");
     await underLoad(async () => {
       const { exitCode, stderr } = await join(second, "n2", token);
@@ -79,6 +81,7 @@ describe.skipIf(reason !== undefined)("Kubernetes during a migration of the data
     });
     await becomesReady(second, "120s");
     await isOn(founder, "etcd");
+    expect(await schedulerArgs()).not.toContain("--leader-elect=");
     await controllersWork("on-two");
     await expectAgreement([founder, second]);
   });

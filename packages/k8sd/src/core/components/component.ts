@@ -40,6 +40,8 @@ export interface NodeSpec {
   readonly encryptsSecrets?: true;
   /** Set when the node stops its Pods without its cluster. */
   readonly isFenced?: true;
+  /** Set when no second control plane can exist, and the cluster allows it. */
+  readonly skipsElections?: true;
   readonly datastore: DatastoreSpec;
   /** The CA keys on this node, with which kube-controller-manager can sign. */
   readonly signing: Signing;

@@ -1,6 +1,7 @@
 import { pkiFiles, replacementMarks } from "./certificates.ts";
 import type { ComponentSpec, NodeSpec } from "./component.ts";
 import { volumePluginDir } from "./kubelet-config.ts";
+import { electionArguments } from "./leader-election.ts";
 import { whenHealthy } from "./probe.ts";
 import { componentService, withManualArgs } from "./service.ts";
 
@@ -29,8 +30,7 @@ function render(node: NodeSpec) {
       // The same directory as kubelet's. The default is below /usr, which is read-only on many hosts.
       "--flex-volume-plugin-dir": volumePluginDir(paths),
       "--kubeconfig": paths.kubeconfig.controller,
-      "--leader-elect-lease-duration": "30s",
-      "--leader-elect-renew-deadline": "15s",
+      ...electionArguments(node),
       "--profiling": "false",
       "--root-ca-file": pki.ca.crt,
       "--service-account-private-key-file": pki.serviceAccountKey,

@@ -1,4 +1,5 @@
 import type { ComponentSpec, NodeSpec } from "./component.ts";
+import { electionArguments } from "./leader-election.ts";
 import { whenHealthy } from "./probe.ts";
 import { componentService } from "./service.ts";
 
@@ -14,8 +15,7 @@ function render(node: NodeSpec) {
       "--authorization-kubeconfig": kubeconfig,
       "--bind-address": node.security.profile === "cis" ? node.loopback : undefined,
       "--kubeconfig": kubeconfig,
-      "--leader-elect-lease-duration": "30s",
-      "--leader-elect-renew-deadline": "15s",
+      ...electionArguments(node),
       "--profiling": "false",
       "--tls-min-version": "VersionTLS12",
     },

@@ -43,6 +43,8 @@ export function changeNode<N extends LocalNode>(node: N, changes: Partial<NodeRe
 function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"] {
   const { role, nodeConfig } = record;
   const config = applyDefaults(record.config);
+  const datastore = withServers(record, config);
+  const isLone = role === "control-plane" && datastore.engine === "sqlite";
   const virtualIp = role === "control-plane" ? virtualIpOf(config) : undefined;
   return {
     name: record.name,
@@ -70,7 +72,8 @@ function createNodeSpec(record: NodeRecord, facts: NodeFacts): LocalNode["spec"]
     ...(role === "control-plane" && config.oidc.issuer !== "" ? { oidc: config.oidc } : {}),
     ...(config.apiserver["encrypt-secrets"] === true && { encryptsSecrets: true }),
     ...(failoverLevel(config) === "fenced" && { isFenced: true }),
-    datastore: withServers(record, config),
+    ...(isLone && config.apiserver["skip-elections"] === true && { skipsElections: true }),
+    datastore,
     signing: record.signing,
     kubelet: {
       clusterDomain: config.kubelet["cluster-domain"],

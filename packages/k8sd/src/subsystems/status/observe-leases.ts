@@ -9,6 +9,8 @@ import type { LeaseRef } from "./leader-lease.ts";
 export interface LeasesDeps {
   readonly services: Pick<ServiceManager, "unitOf">;
   readonly leaderLease: (component: string) => Promise<LeaseRef | undefined>;
+  /** Checks a component without a lease. */
+  readonly findApiFault: (component: keyof typeof leaders, signal: AbortSignal) => Promise<string | undefined>;
   readonly now: () => number;
   /** A clock that nobody sets. */
   readonly monotonic: () => number;
@@ -52,6 +54,7 @@ interface Sighting {
 export function createLeasesObserver(deps: LeasesDeps): ObserveLeases {
   const { now, monotonic, pause = sleep } = deps;
   const sightings = new Map<string, Sighting>();
+  const workedAt = new Map<string, number>();
 
   /**
    * A lease has the time of its holder's clock. What this node has seen itself counts more.
@@ -83,6 +86,16 @@ export function createLeasesObserver(deps: LeasesDeps): ObserveLeases {
     return `${when}, read its log${where} and ${unit === undefined ? "restart it" : `run 'systemctl restart ${unit}'`}`;
   }
 
+  /** Is as patient as with a lease. */
+  async function unelectedProblem(component: keyof typeof leaders, signal: AbortSignal): Promise<string | undefined> {
+    const ageMs = monotonic() - (workedAt.get(component) ?? Number.NEGATIVE_INFINITY);
+    if (ageMs < graceMs) return undefined;
+    const fault = await deps.findApiFault(component, signal);
+    if (fault === undefined) workedAt.set(component, monotonic());
+    if (fault === undefined || ageMs <= leastDurationSeconds * 1000 + graceMs) return undefined;
+    return `${component} ${fault}, so ${leaders[component]}. ${remedy(component, "")}`;
+  }
+
   async function leaderProblem(
     component: keyof typeof leaders,
     { hasOtherControlPlanes }: LeaseHolders,
@@ -90,7 +103,7 @@ export function createLeasesObserver(deps: LeasesDeps): ObserveLeases {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const ref = await deps.leaderLease(component);
-    if (ref === undefined) return undefined;
+    if (ref === undefined) return unelectedProblem(component, signal);
     for (;;) {
       const lease = await readLease(ref, kube, signal);
       if (lease === undefined)

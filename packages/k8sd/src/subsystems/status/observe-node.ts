@@ -6,6 +6,7 @@ import { connectAs } from "../../core/kube/connect-as.ts";
 import { datastoreDirectories, diskNotice } from "../../core/node/disk-notice.ts";
 import type { Notice } from "../../core/node/notices.ts";
 import type { LocalNode, Self } from "../../core/node/record.ts";
+import { loopbackOf } from "../../core/node/spec.ts";
 import { quorumAdvice } from "../../core/peers/quorum-advice.ts";
 import type { DatastoreHealth } from "../datastore/health.ts";
 import { isHighlyAvailable, membersNotice } from "../datastore/responding-members.ts";
@@ -14,6 +15,7 @@ import { askHighAvailability } from "./high-availability.ts";
 import { leaderLease } from "./leader-lease.ts";
 import { createLeasesObserver } from "./observe-leases.ts";
 import { createServicesObserver } from "./observe-services.ts";
+import { findApiFault } from "./reaches-api.ts";
 import type { Finding } from "./root-causes.ts";
 
 export type ObserverDeps = Pick<Core, "host" | "connections" | "roster" | "members" | "contact" | "link" | "now">;
@@ -36,6 +38,8 @@ export function createNodeObserver(deps: ObserverDeps, { moving, health }: Obser
   const leases = createLeasesObserver({
     services: host.services,
     leaderLease: (component) => leaderLease(component, host.paths),
+    findApiFault: (component, signal) =>
+      findApiFault(component, { paths: host.paths, loopback: loopbackOf(host) }, signal),
     now,
     monotonic: () => performance.now(),
   });

@@ -3,6 +3,8 @@ import { readRevision } from "@k8sd/datastore/client/calls.ts";
 import { syncDirectory } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import { kubeApiserver } from "../../../core/components/kube-apiserver.ts";
+import { kubeControllerManager } from "../../../core/components/kube-controller-manager.ts";
+import { kubeScheduler } from "../../../core/components/kube-scheduler.ts";
 import { portNeeds } from "../../../core/components/ports.ts";
 import { conflictsError } from "../../../core/host/preflight.ts";
 import type { ServiceSpec } from "../../../core/host/services/service-manager.ts";
@@ -68,6 +70,13 @@ export function createMigrateExecutors(
   const restartsApiServer = (input: MigrateInput): boolean =>
     input.before.kubernetes && (movesOut(input) || movesIn(input));
 
+  async function restartLeaders(spec: NodeSpec, signal: AbortSignal): Promise<void> {
+    const restart = { how: "restart", edits: "keep" } as const;
+    await Promise.all(
+      [kubeControllerManager, kubeScheduler].map((each) => runComponent(each, spec, services, signal, restart)),
+    );
+  }
+
   function reportPause(context: StepContext): void {
     const pauseMs = deps.now() - Date.parse(String(context.added()["paused-at"]));
     context.add({ "pause-ms": pauseMs });
@@ -108,6 +117,11 @@ export function createMigrateExecutors(
         const url = urlOf(context.secret);
         if (url !== undefined) await clearDatabase(url, context.signal, log);
       },
+    },
+
+    "start-elections": {
+      run: (_step, { input, signal }) => restartLeaders(input.after.spec, signal),
+      undo: (_step, { input, signal }) => restartLeaders(input.before.spec, signal),
     },
 
     "copy-data": {

@@ -20,6 +20,7 @@ export interface MigrateInput {
 
 export type MigrateStep =
   | Bare<"set-up-target">
+  | Bare<"start-elections">
   | Bare<"copy-data">
   | Bare<"pause-writes">
   | Bare<"finish-copy">
@@ -59,6 +60,8 @@ export function planMigrate(
   const apart = out || movesIn(input);
   const steps: MigrateStep[] = [
     bare("set-up-target", out ? `Claim ${to} for this cluster` : `Start an empty ${to} beside ${from}`),
+    // A second control plane can join as soon as the new datastore serves.
+    ...(before.kubernetes && before.spec.skipsElections ? [bare("start-elections", "Switch leader elections on")] : []),
     bare("copy-data", "Copy the data while the cluster runs"),
     bare("pause-writes", "Pause writes"),
     bare("finish-copy", "Copy the last changes and verify all data"),

@@ -106,7 +106,7 @@ describe("defaults", () => {
       },
     }).cluster;
     const resolved = applyDefaults(cluster);
-    expect(resolved.apiserver).toEqual({ port: 16443, "authorization-mode": "AlwaysAllow" });
+    expect(resolved.apiserver).toEqual({ port: 16443, "authorization-mode": "AlwaysAllow", "skip-elections": false });
     expect(resolved.network).toMatchObject({ enabled: true, "kube-proxy-enabled": false });
     expect(resolved["metrics-server"].enabled).toBe(false);
     expect(resolved.dns["upstream-nameservers"]).toEqual(["/etc/resolv.conf"]);

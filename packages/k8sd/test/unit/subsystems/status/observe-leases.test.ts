@@ -14,7 +14,7 @@ const renews =
   (second: number) =>
     second - (second % 2) + skew;
 
-function cluster(renewals: Renewals, { heartbeat = -3_600, withoutElection = "" } = {}) {
+function cluster(renewals: Renewals, { heartbeat = -3_600, withoutElection = "", hangsAt = 3_600 } = {}) {
   const all: Renewals = { "kube-scheduler": renews(), "kube-controller-manager": renews(), n1: renews(), ...renewals };
   const clock = { second: 0 };
   const time = (second: number): string => new Date(start + second * 1000).toISOString();
@@ -27,6 +27,7 @@ function cluster(renewals: Renewals, { heartbeat = -3_600, withoutElection = "" 
   const observe = createLeasesObserver({
     services: { unitOf: (name) => `k8s-${name}.service` },
     leaderLease: async (name) => (name === withoutElection ? undefined : { namespace: "kube-system", name }),
+    findApiFault: async () => (clock.second >= hangsAt ? "does not respond" : undefined),
     now: () => start + clock.second * 1000,
     monotonic: () => clock.second * 1000,
     pause: async (ms) => {
@@ -81,6 +82,15 @@ describe("the observer of leases", () => {
     const none = { "kube-scheduler": undefined };
     expect((await cluster(none).look()).message).toMatch(/^kube-scheduler has no leader yet/);
     expect(await cluster(none, { withoutElection: "kube-scheduler" }).look()).toMatchObject({ ok: true });
+  });
+
+  test("asks a component without a lease, and waits as long for it", async () => {
+    const { clock, look } = cluster({}, { withoutElection: "kube-scheduler", hangsAt: 1 });
+    expect(await look()).toMatchObject({ ok: true });
+    clock.second = 39;
+    expect(await look()).toMatchObject({ ok: true });
+    clock.second = 41;
+    expect((await look()).message).toMatch(/^kube-scheduler does not respond, so new Pods are not scheduled/);
   });
 
   test("accepts a kubelet that has reported its Node after a boot, before it renews its lease", async () => {
