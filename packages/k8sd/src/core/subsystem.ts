@@ -5,6 +5,7 @@ import type { Connections } from "./node/connections.ts";
 import type { LocalNode } from "./node/record.ts";
 import type { Controller } from "./operations/controller.ts";
 import type { Operation } from "./operations/operation.ts";
+import type { Trigger } from "./operations/triggers.ts";
 
 /** The parts that a subsystem adds to the daemon. Its entry file returns them; `daemon/subsystems.ts` lists the entry files. */
 export interface Subsystem {
@@ -34,6 +35,8 @@ export interface Member extends Pick<Connections, "datastore" | "kube"> {
   readonly hasApiServer: boolean;
   /** Connects to Kubernetes with the credentials of a component, which workers have too. */
   kubeAs(component: "kubelet" | "proxy"): () => Promise<KubeClient>;
+  /** Fires when a key with this prefix changes in the datastore. Never on a worker. */
+  onKeys(prefix: string): Trigger;
   /** Delays a controller's first run until this node's kube-apiserver is ready, if it has one. */
   afterApiServer(controller: Controller): Controller;
 }

@@ -3,12 +3,12 @@ import { splitHostPort } from "@k8sd/lib/address.ts";
 import { AppError } from "@k8sd/lib/app-error.ts";
 import { isLoopback } from "@k8sd/lib/ip.ts";
 import type { Core } from "../core/core.ts";
-import type { Paths } from "../core/host/paths.ts";
 import type { Members } from "../core/http/limit-connections.ts";
 import type { TlsListener } from "../core/http/listeners.ts";
 import { listenTls } from "../core/http/listeners.ts";
-import { connectAs } from "../core/kube/connect-as.ts";
+import { type ComponentClients, createComponentClients } from "../core/kube/component-clients.ts";
 import { listenAddressOf } from "../core/ledger/member-addresses.ts";
+import { watchKeys } from "../core/ledger/watch-keys.ts";
 import { afterApiServer } from "../core/node/after-api-server.ts";
 import type { Connections } from "../core/node/connections.ts";
 import { createConnections } from "../core/node/connections.ts";
@@ -75,16 +75,19 @@ export function createMemberRuntime(core: Core, parts: MemberParts): RunningMemb
       if (running !== undefined || node === undefined) return;
       const stop = new AbortController();
       const connections = createConnections(node.spec, core.peers, () => refuseLostData(core.notices));
-      const member = describeMember(node, connections, core.paths);
+      const clients = createComponentClients(core.paths);
+      const keys = watchKeys(connections.datastore);
+      const member = describeMember(node, connections, clients, keys.onKeys);
       const controllers = parts.subsystems.flatMap(({ memberControllers, log }) =>
         (memberControllers?.(member) ?? []).flatMap((controller) => (controller ? [{ controller, log }] : [])),
       );
       const { promise: ended, resolve } = Promise.withResolvers<unknown>();
       // Controllers use the connections as soon as they run.
       running = { stop, ended, connections };
-      const listening = runController(keepListening(listenAddressOf(node.spec)), core.log, stop.signal);
+      const own = [keepListening(listenAddressOf(node.spec)), ...(member.isControlPlane ? [keys] : [])];
+      const ownRuns = own.map((controller) => runController(controller, core.log, stop.signal));
       const runs = controllers.map(({ controller, log }) => runController(controller, log, stop.signal));
-      resolve(Promise.all([core.mesh.run(node, stop.signal), listening, ...runs]));
+      resolve(Promise.all([core.mesh.run(node, stop.signal), ...ownRuns, ...runs]).finally(clients[Symbol.dispose]));
     },
     connections: () => {
       if (running !== undefined) return running.connections;
@@ -99,7 +102,12 @@ export function createMemberRuntime(core: Core, parts: MemberParts): RunningMemb
   };
 }
 
-function describeMember(node: LocalNode, { datastore, kube }: Connections, paths: Paths): Member {
+function describeMember(
+  node: LocalNode,
+  { datastore, kube }: Connections,
+  clients: ComponentClients,
+  onKeys: Member["onKeys"],
+): Member {
   const { role } = node.spec;
   const isControlPlane = role === "control-plane";
   const hasApiServer = isControlPlane && node.kubernetes;
@@ -110,7 +118,8 @@ function describeMember(node: LocalNode, { datastore, kube }: Connections, paths
     hasApiServer,
     datastore,
     kube,
-    kubeAs: (component) => () => connectAs(paths, component),
+    kubeAs: (component) => () => clients.connect(component),
+    onKeys,
     afterApiServer: hasApiServer
       ? afterApiServer(async (signal) => (await kube()).raw("/readyz", { signal }))
       : (controller) => controller,

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { errorCode, isMissingFile } from "@k8sd/lib/app-error.ts";
 
@@ -45,6 +46,15 @@ export function killProcess(pid: number): void {
 /** Undefined when the process has ended. */
 export async function readProcessStat(pid: number): Promise<ProcessStat | undefined> {
   return parseProcessStat(await readProcessFile(pid, "stat"));
+}
+
+export function isStillRunning({ pid, startTime }: ProcessStat): boolean {
+  try {
+    const now = parseProcessStat(readFileSync(`/proc/${pid}/stat`, "utf8"));
+    return now?.startTime === startTime && now.state !== "Z";
+  } catch {
+    return false;
+  }
 }
 
 /** A line of /proc/PID/stat, see proc(5). The second field is the command in parentheses, which may contain anything. */

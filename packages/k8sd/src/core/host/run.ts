@@ -1,5 +1,7 @@
 import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
+import { join } from "node:path";
 import { AppError, errorCode } from "@k8sd/lib/app-error.ts";
 import { isTimeout } from "@k8sd/lib/wait.ts";
 import { execa } from "execa";
@@ -20,12 +22,15 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
     const [program, ...args] = argv;
     if (program === undefined) throw new Error("run needs a program");
     options.signal.throwIfAborted();
+    const env = { ...baseEnv, ...options.env };
+    // A failed start would copy the process for nothing.
+    if (isMissing(program, env.PATH)) throw failure("not-found", argv, "the program is missing", "");
     // Computed deadlines have fractions, which `execa` refuses.
     const timeoutMs = Math.ceil(options.timeoutMs ?? 30_000);
     await using input =
       options.input === undefined ? undefined : await unnamedFile(options.input).catch(refuseInput(argv));
     const child = execa(program, args, {
-      env: { ...baseEnv, ...options.env },
+      env,
       timeout: timeoutMs,
       cancelSignal: options.signal,
       maxBuffer: maxOutputCharacters,
@@ -60,6 +65,12 @@ export function createRun(baseEnv: Readonly<Record<string, string>>): Run {
     }
     return { exitCode, stdout, stderr };
   };
+}
+
+function isMissing(program: string, path: string | undefined): boolean {
+  return (
+    !program.includes("/") && path?.split(":").every((directory) => !existsSync(join(directory, program))) === true
+  );
 }
 
 /** Node.js gives children a socket instead of a pipe, which nftables 1.0.9 refuses to read. This file is in memory, so a full disk does not matter. */

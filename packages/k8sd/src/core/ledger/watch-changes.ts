@@ -99,7 +99,7 @@ export function toMember(kv: KeyValue): MemberRecord {
   return { ...value, revision };
 }
 
-function keyOf(event: WatchEvent): string {
+export function keyOf(event: WatchEvent): string {
   return keyText(event.type === "put" ? event.kv.key : event.key);
 }
 

@@ -27,7 +27,7 @@ export function afterApiServer(
   }
   let waited: Promise<void> | undefined;
   return (controller) => ({
-    name: controller.name,
+    ...controller,
     reconcile: async (signal) => {
       waited ??= wait(signal);
       await waited;

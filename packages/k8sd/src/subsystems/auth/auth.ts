@@ -1,4 +1,5 @@
 import type { Core } from "../../core/core.ts";
+import { wokenBy } from "../../core/operations/triggers.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import type { AuthApi } from "./api.ts";
 import { createAuthApi } from "./api.ts";
@@ -17,7 +18,7 @@ export function createAuth(core: Core): Subsystem & { readonly api: AuthApi } {
     api,
     routes: [...tokenRoutes(api), ...webhookRoutes(api), ...capiRoutes(api), ...userRoutes(createUsers(core))],
     memberControllers: (member) => [
-      member.hasApiServer && authorizeMembers(member.node, core),
+      member.hasApiServer && wokenBy(authorizeMembers(member.node, core), core.roster.onChange),
       member.hasApiServer && checkOidc(() => core.self().spec, core.notices),
     ],
   };

@@ -1,6 +1,9 @@
 import { createExclusive } from "@k8sd/lib/exclusive.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import type { Core } from "../../core/core.ts";
+import { wokenBy } from "../../core/operations/triggers.ts";
+import { rotationPrefix } from "../../core/secrets/rotated-secrets.ts";
+import { sealRecordKey } from "../../core/secrets/saved-keys.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import type { AuthApi } from "../auth/api.ts";
 import type { CertificatesApi } from "./api.ts";
@@ -56,9 +59,9 @@ export function createCertificates(
         isPrepared = true;
       }),
     controllers: [renewal],
-    memberControllers: ({ role, isControlPlane, hasApiServer, afterApiServer, datastore, kube }) => [
-      followCaRotation(role, api.authorities),
-      isControlPlane && followSealKey(api.sealKey),
+    memberControllers: ({ role, isControlPlane, hasApiServer, afterApiServer, datastore, kube, onKeys }) => [
+      wokenBy(followCaRotation(role, api.authorities), onKeys(rotationPrefix)),
+      isControlPlane && wokenBy(followSealKey(api.sealKey), onKeys(sealRecordKey), core.roster.onChange),
       isControlPlane && publishServedNames(core.self, datastore),
       hasApiServer && afterApiServer(signRequests({ host, log, now, seal, node: core.self, members, datastore, kube })),
     ],

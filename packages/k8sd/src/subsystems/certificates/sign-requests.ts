@@ -13,6 +13,8 @@ import type { NodeContext } from "../../core/node/context.ts";
 import { authorityOf } from "../../core/node/own-certificates.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { onObjects } from "../../core/operations/on-objects.ts";
+import { resyncMs } from "../../core/operations/triggers.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 import { certificateRow, type PairName } from "../../core/pki/certificate-table.ts";
 import { lifetimes } from "../../core/pki/lifetimes.ts";
@@ -30,7 +32,8 @@ export interface RequestSignerDeps extends Pick<NodeContext, "host" | "log" | "n
   readonly kube: () => Promise<KubeClient>;
 }
 
-const periodMs = 10_000;
+/** While a request waits for an approval, which a change of the configuration may give. */
+const unapprovedMs = 10_000;
 /** While another control plane answers them. */
 const takenMs = 1_000;
 
@@ -39,6 +42,13 @@ const signers: Readonly<Record<string, PairName>> = {
   "k8sd.io/kubelet-client": "kubelet-client",
   "k8sd.io/kube-proxy-client": "kube-proxy-client",
 };
+
+const has = ({ status }: CertificateSigningRequest, condition: string): boolean =>
+  status?.conditions?.some(({ type }) => type === condition) === true;
+
+const isOpen = (request: CertificateSigningRequest): boolean =>
+  Object.hasOwn(signers, request.spec?.signerName ?? "") &&
+  !(request.status?.certificate || has(request, "Denied") || has(request, "Failed"));
 
 /** A conflict without a field is one of Kubernetes, about a concurrent change of the request. */
 const isRefusal = (error: unknown): error is AppError =>
@@ -85,7 +95,7 @@ export function signRequests(deps: RequestSignerDeps): Controller {
 
   async function answer(request: CertificateSigningRequest, kube: KubeClient, signal: AbortSignal): Promise<void> {
     const { metadata: { name = "" } = {}, status: { conditions = [] } = {} } = request;
-    const isApproved = conditions.some(({ type }) => type === "Approved");
+    const isApproved = has(request, "Approved");
     const secrets = await readClusterSecrets(deps.host.paths, await deps.seal());
     const write = (subresource: "approval" | "status", status: object) =>
       kube.patch(certificateSigningRequests, { name, subresource }, { status }, { signal });
@@ -120,31 +130,33 @@ export function signRequests(deps: RequestSignerDeps): Controller {
     }
   }
 
-  function isPending({ spec, status }: CertificateSigningRequest): boolean {
-    const types = status?.conditions?.map(({ type }) => type) ?? [];
-    if (!Object.hasOwn(signers, spec?.signerName ?? "") || status?.certificate || types.includes("Denied"))
-      return false;
-    if (types.includes("Failed")) return false;
-    return types.includes("Approved") || annotationFlag(deps.node().config, annotation.approveRequests);
-  }
+  const isPending = (request: CertificateSigningRequest): boolean =>
+    isOpen(request) && (has(request, "Approved") || annotationFlag(deps.node().config, annotation.approveRequests));
 
   return {
     name: "sign-requests",
+    triggers: [
+      onObjects(deps.kube, {
+        resource: certificateSigningRequests,
+        relevant: (request) => (isOpen(request) ? request.metadata?.resourceVersion : undefined),
+      }),
+    ],
     reconcile: async (signal) => {
       const kube = await deps.kube();
-      const pending = async () => (await kube.list(certificateSigningRequests, { signal })).items.filter(isPending);
-      if ((await pending()).length === 0) return periodMs;
+      const list = async () => (await kube.list(certificateSigningRequests, { signal })).items;
+      const requests = await list();
+      if (!requests.some(isPending)) return requests.some(isOpen) ? unapprovedMs : resyncMs;
       try {
         await withClusterLock(await deps.datastore(), { name: "sign-requests", signal, waitMs: 0 }, async (held) => {
           // Another control plane may have answered some of them.
-          for (const request of await pending()) await answer(request, kube, held);
+          for (const request of (await list()).filter(isPending)) await answer(request, kube, held);
         });
       } catch (error) {
         if (!isTaken(error)) throw error;
         return takenMs;
       }
       // An approved one is signed at once.
-      return (await pending()).length === 0 ? periodMs : 0;
+      return 0;
     },
   };
 }

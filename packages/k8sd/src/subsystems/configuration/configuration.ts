@@ -4,6 +4,7 @@ import { createLedger } from "../../core/ledger/ledger.ts";
 import { storedFields } from "../../core/node/stored-node.ts";
 import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
+import { wokenBy } from "../../core/operations/triggers.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import type { ConfigurationApi } from "./api.ts";
 import { createConfigurationApi } from "./api.ts";
@@ -36,14 +37,20 @@ export function createConfiguration(core: Core): Subsystem & { readonly api: Con
         executors: createUpdateExecutors(core),
       }),
     ],
-    controllers: [applyConfig(core)],
+    controllers: [wokenBy(applyConfig(core), config.onChange)],
     memberControllers: ({ node, datastore, kube, kubeAs, hasApiServer, afterApiServer }) => {
       const { name, paths } = node.spec;
       const ledger = async (): Promise<Ledger> => createLedger(await datastore());
       return [
         noteIgnoredSettings(core.self, core.notices),
         node.kubernetes && afterApiServer(labelOwnNode({ name, paths, kube: kubeAs("kubelet"), versions })),
-        hasApiServer && afterApiServer(labelNodes(() => core.self().spec, { kube, members, ledger })),
+        hasApiServer &&
+          afterApiServer(
+            wokenBy(
+              labelNodes(() => core.self().spec, { kube, members, ledger }),
+              core.roster.onChange,
+            ),
+          ),
         hasApiServer && afterApiServer(publishConfigMap({ config, datastore, kube, seal })),
       ];
     },

@@ -1,21 +1,16 @@
-import { isKind } from "@k8sd/lib/app-error.ts";
 import { overlap, parseCidr } from "@k8sd/lib/ip.ts";
 import type { NodeSpec } from "../../core/components/component.ts";
 import { type Labels, protectedNodeLabels } from "../../core/components/node-labels.ts";
 import { nodeSubnet } from "../../core/config/pod-ranges.ts";
 import type { KubeClient } from "../../core/kube/kube-client.ts";
-import { nodes } from "../../core/kube/resources.ts";
+import { type Node, nodes } from "../../core/kube/resources.ts";
 import type { Ledger } from "../../core/ledger/ledger.ts";
 import type { MemberRecord } from "../../core/ledger/records.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { onObjects } from "../../core/operations/on-objects.ts";
+import { resyncMs } from "../../core/operations/triggers.ts";
 import type { KnownMember } from "../../core/peers/roster.ts";
 
-/** Deleted labels return within this time, and new workers get theirs. */
-const periodMs = 10_000;
-/** While this node's kubelet has not registered its Node. */
-const unregisteredMs = 250;
-/** While a worker's kubelet has not registered its Node. */
-const joiningMs = 2_000;
 /** kubelet sets a worker's other labels itself. */
 const workerLabels: Labels = { "node-role.kubernetes.io/worker": "" };
 
@@ -37,29 +32,31 @@ export function labelNodes(
     readonly ledger: () => Promise<Pick<Ledger, "members">>;
   },
 ): Controller {
-  /** @returns false while the Node is not registered */
   async function label(
     { name, labels, podCidrs }: WantedNode,
+    node: Node | undefined,
     kube: KubeClient,
     signal: AbortSignal,
-  ): Promise<boolean> {
-    const node = await kube.get(nodes, { name }, { signal }).catch((error: unknown) => {
-      if (isKind(error, "not-found")) return undefined;
-      throw error;
-    });
-    if (node === undefined) return false;
+  ): Promise<void> {
+    // Its registration causes another run.
+    if (node === undefined) return;
     const missing = Object.fromEntries(
       Object.entries(labels).filter(([key, value]) => node.metadata?.labels?.[key] !== value),
     );
     const wantsRange = podCidrs.length > 0 && node.spec?.podCIDR === undefined;
-    if (Object.keys(missing).length === 0 && !wantsRange) return true;
+    if (Object.keys(missing).length === 0 && !wantsRange) return;
     const spec = wantsRange ? { spec: { podCIDR: podCidrs[0], podCIDRs: podCidrs } } : {};
     await kube.patch(nodes, { name }, { metadata: { labels: missing }, ...spec }, { signal });
-    return true;
   }
 
   return {
     name: "label-nodes",
+    triggers: [
+      onObjects(deps.kube, {
+        resource: nodes,
+        relevant: ({ metadata, spec }) => [metadata?.uid, metadata?.labels, spec?.podCIDR],
+      }),
+    ],
     reconcile: async (signal) => {
       const kube = await deps.kube();
       const spec = node();
@@ -74,9 +71,10 @@ export function labelNodes(
         .members()
         .filter(({ role, state }) => role === "worker" && state === "active")
         .map(({ name, podCidrs }) => ({ name, labels: workerLabels, podCidrs: ranges.get(name) ?? podCidrs }));
-      const registered = await Promise.all([own, ...workers].map((node) => label(node, kube, signal)));
-      if (!registered[0]) return unregisteredMs;
-      return registered.every(Boolean) ? periodMs : joiningMs;
+      const { items } = await kube.list(nodes, { signal });
+      const byName = new Map(items.map((each) => [each.metadata?.name, each]));
+      await Promise.all([own, ...workers].map((wanted) => label(wanted, byName.get(wanted.name), kube, signal)));
+      return resyncMs;
     },
   };
 }

@@ -9,17 +9,15 @@ import { createLedger } from "../../core/ledger/ledger.ts";
 import { createLedgerStore } from "../../core/ledger/store.ts";
 import type { KnownConfig } from "../../core/node/cluster-config.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { onObjects } from "../../core/operations/on-objects.ts";
+import { resyncMs } from "../../core/operations/triggers.ts";
 import type { Seal } from "../../core/secrets/seal.ts";
 import { readSigningKey } from "../../core/secrets/signing-key.ts";
 
-/** Reads only memory. */
-const lookMs = 500;
-/** A ConfigMap that was edited or deleted by hand is restored within this time. */
-const periodMs = 10_000;
 const ref = { namespace: "kube-system", name: "k8sd-config" };
 
 export interface ClusterConfigMapDeps {
-  readonly config: Pick<KnownConfig, "current">;
+  readonly config: Pick<KnownConfig, "onChange">;
   readonly datastore: () => Promise<Datastore>;
   readonly kube: () => Promise<KubeClient>;
   readonly seal: () => Promise<Seal>;
@@ -31,8 +29,6 @@ export interface ClusterConfigMapDeps {
  */
 export function publishConfigMap(deps: ClusterConfigMapDeps): Controller {
   let key: KeyObject | undefined;
-  let published: unknown;
-  let checkedAt = Number.NEGATIVE_INFINITY;
 
   async function publish(signal: AbortSignal): Promise<void> {
     const datastore = await deps.datastore();
@@ -56,13 +52,17 @@ export function publishConfigMap(deps: ClusterConfigMapDeps): Controller {
 
   return {
     name: "publish-config-map",
+    triggers: [
+      deps.config.onChange,
+      onObjects(deps.kube, {
+        resource: configMaps,
+        fieldSelector: `metadata.namespace=${ref.namespace},metadata.name=${ref.name}`,
+        relevant: ({ data }) => data ?? {},
+      }),
+    ],
     reconcile: async (signal) => {
-      const known = deps.config.current();
-      if (known === published && performance.now() - checkedAt < periodMs) return lookMs;
       await publish(signal);
-      published = known;
-      checkedAt = performance.now();
-      return lookMs;
+      return resyncMs;
     },
   };
 }

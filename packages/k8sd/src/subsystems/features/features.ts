@@ -24,6 +24,7 @@ export function createFeatures(core: Core): Subsystem {
       datastore,
       kube,
       manifests: core.paths.manifests,
+      isAlone: () => core.members().every(({ id, role }) => id === node.nodeId || role === "worker"),
       isTurn: async (signal) => {
         const upgrade = await createUpgradeRecords(await datastore()).read(signal);
         return upgrade === undefined || keepsFeatures(upgrade, node.nodeId, core.isAlive);

@@ -21,10 +21,10 @@ import { createFeatureRecords, type FeatureRecords } from "./common/records.ts";
 import { readCrdOwners } from "./crd-owners.ts";
 import { readFacts } from "./read-facts.ts";
 import { recordState } from "./record-state.ts";
-import { createChangeWatcher } from "./watch-changes.ts";
+import { createObjectWatcher } from "./watch-objects.ts";
 
 export interface FeaturesDeps {
-  readonly config: Pick<KnownConfig, "current">;
+  readonly config: Pick<KnownConfig, "current" | "onChange">;
   readonly datastore: () => Promise<Datastore>;
   readonly kube: () => Promise<KubeClient>;
   /** Directory with the features' type definitions, and the digests of their images. */
@@ -33,6 +33,8 @@ export interface FeaturesDeps {
   readonly now: () => number;
   /** False while another control plane has to keep the features, during an upgrade. */
   readonly isTurn: (signal: AbortSignal) => Promise<boolean>;
+  /** True when no other control plane could take over. */
+  readonly isAlone: () => boolean;
   /** These differ only in tests. */
   readonly features?: readonly Feature[];
   readonly retired?: readonly string[];
@@ -42,10 +44,12 @@ export interface FeaturesDeps {
 const takeOverMs = 5_000;
 /** Longer than a restart of the API server. */
 const awayMs = 30_000;
-/** Looks only at this node's copy of the configuration. */
-const lookMs = 500;
+/** While the API server starts. */
+const unreadyMs = 500;
 /** An object that was changed or deleted by hand is restored within this time. */
 const calmMs = 30_000;
+/** For a feature whose objects are gone. A change of the configuration ends this pause. */
+const disabledMs = 3_600_000;
 /** While a feature starts, the interval grows between these. */
 const [firstMs, lastMs] = [500, 15_000];
 const observeMs = 10_000;
@@ -70,7 +74,7 @@ export function runFeatures(deps: FeaturesDeps): Controller {
   return {
     name: "run-features",
     reconcile: async (signal) => {
-      if (!(await isReady(await deps.kube(), signal))) return lookMs;
+      if (!(await isReady(await deps.kube(), signal))) return unreadyMs;
       if (!(await deps.isTurn(signal))) return takeOverMs;
       // With the caller's signal, the lock would expire instead of being released when k8sd stops.
       const lock = { name: "run-features", signal: new AbortController().signal, waitMs: 0 };
@@ -85,13 +89,16 @@ export function runFeatures(deps: FeaturesDeps): Controller {
 }
 
 /** Lets another control plane continue during an upgrade, and when the API server of this one does not return. */
-function watchTurn({ kube, isTurn }: Pick<FeaturesDeps, "kube" | "isTurn">, yieldLock: () => void): Controller {
+function watchTurn(
+  { kube, isTurn, isAlone }: Pick<FeaturesDeps, "kube" | "isTurn" | "isAlone">,
+  yieldLock: () => void,
+): Controller {
   let readyAt = performance.now();
   return {
     name: "turn for features",
     reconcile: async (signal) => {
-      if (!(await isTurn(signal))) yieldLock();
-      if (await isReady(await kube(), signal)) readyAt = performance.now();
+      if (!isAlone() && !(await isTurn(signal))) yieldLock();
+      if (isAlone() || (await isReady(await kube(), signal))) readyAt = performance.now();
       else if (performance.now() - readyAt > awayMs) yieldLock();
       return takeOverMs;
     },
@@ -100,13 +107,13 @@ function watchTurn({ kube, isTurn }: Pick<FeaturesDeps, "kube" | "isTurn">, yiel
 
 function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
   let seen: unknown;
-  let lookedAt = Number.NEGATIVE_INFINITY;
   let pauseMs = calmMs;
+  let isEnabled = true;
   const types = new Map<string, readonly Manifest[]>();
   let digests: ImageDigests | undefined;
   const compared = new Set<string>();
   let comparedVersion: string | undefined;
-  const changes = createChangeWatcher(deps.kube);
+  const changes = createObjectWatcher(deps.kube);
 
   async function typesFor(config: ResolvedClusterConfig): Promise<readonly Manifest[]> {
     const files = feature.typeDefinitions?.(config) ?? [];
@@ -134,15 +141,16 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
     const kube = await deps.kube();
     if (stored === undefined || !(await isReady(kube, signal))) return false;
     const config = withDnsAddress(applyDefaults(stored));
-    if (!feature.enabled(config)) {
+    isEnabled = feature.enabled(config);
+    if (!isEnabled) {
       compared.clear();
-      changes.follow([], signal);
+      changes.follow([]);
       const gone = await applyFeature(feature.name, [], { kube, records, compared }, signal);
       await recordState(feature, undefined, { ...deps, records }, signal);
       return gone;
     }
     const facts = { config, ...(await readFacts(kube, signal)), ...(await feature.read?.(config, kube, signal)) };
-    changes.follow(feature.watches?.(facts) ?? [], signal);
+    changes.follow(feature.watches?.(facts) ?? []);
     const crds = await typesFor(config);
     digests ??= await readImageDigests(deps.manifests);
     const wanted = [...crds, ...pinned(feature.objects(facts), digests).map(markedFor(feature))];
@@ -162,10 +170,9 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
 
   return {
     name: `feature ${feature.name}`,
+    triggers: [deps.config.onChange, changes.trigger],
     reconcile: async (signal) => {
       const known = deps.config.current();
-      if (changes.take()) lookedAt = Number.NEGATIVE_INFINITY;
-      if (known === seen && performance.now() - lookedAt < pauseMs) return lookMs;
       const records = createFeatureRecords(await deps.datastore());
       const done = await keep(records, signal).catch(async (error: unknown) => {
         signal.throwIfAborted();
@@ -179,8 +186,7 @@ function keepFeature(feature: Feature, deps: FeaturesDeps): Controller {
       const isNew = known !== seen || pauseMs === calmMs;
       pauseMs = done ? calmMs : isNew ? firstMs : Math.min(pauseMs * 1.5, lastMs);
       seen = known;
-      lookedAt = performance.now();
-      return lookMs;
+      return done && !isEnabled ? disabledMs : pauseMs;
     },
   };
 }
@@ -200,7 +206,7 @@ function removeRetired({ retired = retiredFeatures, ...deps }: FeaturesDeps): Co
       const records = createFeatureRecords(await deps.datastore());
       const kube = await deps.kube();
       for (const feature of retired) await applyFeature(feature, [], { kube, records, compared: new Set() }, signal);
-      return calmMs;
+      return disabledMs;
     },
   };
 }

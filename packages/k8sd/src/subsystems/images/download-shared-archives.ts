@@ -31,6 +31,8 @@ export interface ImageFollowerDeps {
   readonly isBusy: () => boolean;
   /** Between two looks for new archives. */
   readonly idleMs: number;
+  /** The same while there are no archives at all. Default: `idleMs`. */
+  readonly emptyMs?: number;
 }
 
 type Archive = ImagesReportResponse["archives"][number];
@@ -152,6 +154,7 @@ export function downloadSharedArchives(deps: ImageFollowerDeps): Controller {
         }
         return 0;
       }
+      if (wanted.length + files.length === 0) return deps.emptyMs ?? deps.idleMs;
       return pending.length === 0 ? deps.idleMs : pendingMs;
     },
   };

@@ -1,6 +1,7 @@
 import type { Core } from "../../core/core.ts";
 import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
+import { resyncMs, wokenBy } from "../../core/operations/triggers.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import { createImagesApi } from "./api.ts";
 import { downloadSharedArchives } from "./download-shared-archives.ts";
@@ -8,9 +9,10 @@ import { createImportExecutors } from "./executors.ts";
 import type { ImportState } from "./import-images.ts";
 import { importLocalArchives } from "./import-local-archives.ts";
 import { importImagesOperation } from "./plan.ts";
+import { archivesPrefix } from "./records.ts";
 import { imageRoutes } from "./routes.ts";
 
-/** How soon a node learns of new images. A worker asks a control plane. */
+/** A worker asks a control plane for new images, which watches the datastore. */
 const idleMs = { worker: 10_000, "control-plane": 5_000 };
 
 /** Imports image archives and shares them between nodes. */
@@ -30,18 +32,22 @@ export function createImages(core: Core): Subsystem {
       const state: ImportState = { failed: new Map() };
       return [
         importLocalArchives(core.self, core, state),
-        downloadSharedArchives({
-          host: core.host,
-          notices: core.notices,
-          state,
-          idleMs: idleMs[member.role],
-          report: async (report, signal) =>
-            member.isControlPlane
-              ? api.report(report, { key: core.nodeKey.fingerprint }, signal)
-              : (await core.controlPlane()).ask("reportImages", report, signal),
-          fetch: async (id, from, signal) => (await core.controlPlane()).archive(id, from, signal),
-          isBusy: core.isBusy,
-        }),
+        wokenBy(
+          downloadSharedArchives({
+            host: core.host,
+            notices: core.notices,
+            state,
+            idleMs: idleMs[member.role],
+            ...(member.isControlPlane && { emptyMs: resyncMs }),
+            report: async (report, signal) =>
+              member.isControlPlane
+                ? api.report(report, { key: core.nodeKey.fingerprint }, signal)
+                : (await core.controlPlane()).ask("reportImages", report, signal),
+            fetch: async (id, from, signal) => (await core.controlPlane()).archive(id, from, signal),
+            isBusy: core.isBusy,
+          }),
+          member.onKeys(archivesPrefix),
+        ),
       ];
     },
   };

@@ -30,7 +30,7 @@ interface NodeReport {
   readonly archives: Readonly<Record<string, ArchiveProgress>>;
 }
 
-const archivesPrefix = "k8sd/images/archives/";
+export const archivesPrefix = "k8sd/images/archives/";
 const reportsPrefix = "k8sd/images/nodes/";
 
 /**

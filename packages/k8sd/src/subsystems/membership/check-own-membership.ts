@@ -18,8 +18,8 @@ type Self = Pick<LocalNode, "nodeId" | "epoch" | "incarnation" | "declined"> & {
   readonly spec: Pick<LocalNode["spec"], "role">;
 };
 
-/** Reads only memory: whether this node is leaving. */
-const lookMs = 500;
+/** Interval between questions while this node is leaving. */
+const leavingMs = 500;
 /** Interval between questions while this node is not seen leaving. */
 const askMs = 10_000;
 const condition = "Membership";
@@ -60,10 +60,11 @@ export function checkOwnMembership(read: () => Self, deps: MembershipCheckDeps):
     name: "check-own-membership",
     reconcile: async (signal) => {
       const leaving = deps.members().some(({ id, state }) => id === read().nodeId && state === "leaving");
-      if (!leaving && performance.now() - askedAt < askMs) return lookMs;
+      const leftMs = askedAt + askMs - performance.now();
+      if (!leaving && leftMs > leavingMs) return leftMs;
       askedAt = performance.now();
       await ask(signal);
-      return lookMs;
+      return leaving ? leavingMs : askMs;
     },
   };
 }

@@ -3,6 +3,7 @@ import { createLedger } from "../../core/ledger/ledger.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
+import { wokenBy } from "../../core/operations/triggers.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
 import type { Migration } from "../datastore/migrate/migrate.ts";
 import type { MembershipApi } from "./api.ts";
@@ -53,7 +54,7 @@ export function createMembership(
   const onControlPlane = (member: Member): readonly Controller[] => [
     followLedger(member.node, { roster, datastore: member.datastore, config, seen: mesh.publish }),
     sweepJoinTokens(api.joinTokens),
-    finishRemovals(member.node.nodeId, { connections: member, members, cleanUp, now }),
+    wokenBy(finishRemovals(member.node.nodeId, { connections: member, members, cleanUp, now }), roster.onChange),
     orphans,
     api.deadNodes.controller(member.node.nodeId),
   ];
@@ -90,7 +91,10 @@ export function createMembership(
     ],
     controllers: [api.invitations.controller],
     memberControllers: (member) => [
-      checkOwnMembership(core.self, { members, notices, link: core.link, removed: wasRemoved }),
+      wokenBy(
+        checkOwnMembership(core.self, { members, notices, link: core.link, removed: wasRemoved }),
+        roster.onChange,
+      ),
       member.node.kubernetes && member.afterApiServer(keepRegistered(member)),
       ...(member.isControlPlane
         ? onControlPlane(member)

@@ -4,10 +4,11 @@ import { isEncrypted } from "../../core/config/encryption.ts";
 import { routingMode } from "../../core/config/routing.ts";
 import { tunnelPort } from "../../core/config/tunnel-port.ts";
 import type { Core } from "../../core/core.ts";
+import { searchPath } from "../../core/host/search-path.ts";
 import { isBehindNat } from "../../core/ledger/behind-nat.ts";
 import type { LocalNode } from "../../core/node/record.ts";
 import type { Controller } from "../../core/operations/controller.ts";
-import { wakeable } from "../../core/operations/wakeable.ts";
+import { createTrigger, wokenBy } from "../../core/operations/triggers.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
 import type { NetworkApi } from "./api.ts";
 import { configureNetworkManager } from "./cni/configure-network-manager.ts";
@@ -26,6 +27,7 @@ import { watchRelays } from "./nat/watch-relays.ts";
 import { enforcePolicies } from "./policies/enforce-policies.ts";
 import { checkPodNetwork } from "./probe/check-pod-network.ts";
 import { createOtherPodProbes } from "./probe/other-nodes.ts";
+import { createResidentAsker } from "./probe/resident-asker.ts";
 import { createWaysReview } from "./probe/review-ways.ts";
 import { enableForwarding } from "./routing/enable-forwarding.ts";
 import { filterTunnels } from "./routing/filter-tunnels.ts";
@@ -87,19 +89,21 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       },
     };
     const mode = () => routingMode(config());
+    const [ofWays, ofVotes] = [createTrigger(), createTrigger()];
     const choice = createTunnelChoice(nodeId, {
       members,
       mode,
       tunnelPort: port,
-      changed: (what): void => (what === "ways" ? probe : publishVotes).wake(),
+      changed: (what): void => (what === "ways" ? ofWays : ofVotes).fire(),
       now: () => performance.now(),
     });
     const votes = { name: member.node.spec.name, members, choice };
-    const publishVotes = wakeable(publishTunnelVotes(votes, member.kubeAs("kubelet")));
+    const publishVotes = wokenBy(publishTunnelVotes(votes, member.kubeAs("kubelet")), ofVotes.trigger);
     const check = checkPodNetwork(spec, {
       host,
       isBusy: core.isBusy,
       notices,
+      resident: createResidentAsker(searchPath(host.paths.snap, process.env.PATH)),
       others: createOtherPodProbes(nodeId, { members, isAlive: core.isAlive, kube: member.kubeAs("proxy") }),
       ways: createWaysReview({ host, routes: () => wantedRoutes(nodeId, members()), choice, log }),
       publish: (addresses) => {
@@ -108,7 +112,7 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       log,
       now,
     });
-    const probe = wakeable(check);
+    const probe = wokenBy(check, ofWays.trigger);
     return [
       routePods(nodeId, {
         run: host.run,
@@ -157,7 +161,7 @@ export function createNetwork(core: Core): Subsystem & { readonly api: NetworkAp
       if (!member.node.kubernetes) return [];
       return [
         enableForwarding(core.self, core),
-        routeServices(spec, host),
+        routeServices(spec, host, readKernelRoutes),
         restoreServiceRules(spec, core),
         ...(hasPodNetwork(member.node) ? podNetworkControllers(member) : []),
       ];

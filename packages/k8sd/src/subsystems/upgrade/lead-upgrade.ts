@@ -7,6 +7,7 @@ import { isTaken, withClusterLock } from "../../core/ledger/lock.ts";
 import { createUpgradeRecords, type NodeTurn, type UpgradeRecord } from "../../core/ledger/upgrade-records.ts";
 import type { Notice, Notices } from "../../core/node/notices.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { resyncMs } from "../../core/operations/triggers.ts";
 import { isSameRelease, releaseText } from "./checks/compare-versions.ts";
 import { movesAway } from "./moves-away.ts";
 import { findUnwell, isIdle, type NextStep, nextStep, withoutGone, withTurn } from "./next-step.ts";
@@ -21,7 +22,6 @@ export interface UpgradeLeaderDeps {
   readonly log: Logger;
 }
 
-const lookMs = 5_000;
 const stepMs = 1_000;
 /** Then the status names the Pods that are left, and the drain continues. */
 const drainMs = 30_000;
@@ -87,7 +87,7 @@ export function leadUpgrade({ datastore, kube, members, notices, log }: UpgradeL
       const records = createUpgradeRecords(data);
       const found = await records.read(signal);
       notices.set("UpgradeContinues", found?.phase === "paused" ? pausedNotice(found) : undefined);
-      if (found === undefined || isIdle(found)) return lookMs;
+      if (found === undefined || isIdle(found)) return resyncMs;
       const takeStep = async (abort: AbortSignal): Promise<void> => {
         const [stored, candidates] = [await records.read(abort), await members(abort)];
         if (stored === undefined) return;

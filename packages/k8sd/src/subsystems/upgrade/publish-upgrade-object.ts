@@ -6,6 +6,7 @@ import type { KubeObject, Manifest, Resource } from "../../core/kube/resources.t
 import { createUpgradeRecords, isOpen, type UpgradeRecord } from "../../core/ledger/upgrade-records.ts";
 import type { KnownConfig } from "../../core/node/cluster-config.ts";
 import type { Controller } from "../../core/operations/controller.ts";
+import { resyncMs } from "../../core/operations/triggers.ts";
 import { allFeatures } from "../features/all-features.ts";
 import { createFeatureRecords, type FeatureRecord } from "../features/common/records.ts";
 
@@ -19,7 +20,6 @@ interface UpgradeObject extends KubeObject {
   readonly status?: Partial<UpgradeStatus>;
 }
 
-const periodMs = 5_000;
 const group = "k8sd.io";
 const version = "v1alpha";
 const upgrades: Resource<UpgradeObject> = { api: `/apis/${group}/${version}`, plural: "upgrades", namespaced: false };
@@ -81,15 +81,15 @@ export function publishUpgradeObject({ config, datastore, kube }: UpgradeObjectD
     reconcile: async (signal) => {
       const known = config.current();
       if (known === undefined || annotationFlag(known.config, annotation.disableSeparateFeatureUpgrades)) {
-        return periodMs;
+        return resyncMs;
       }
       const data = await datastore();
       const record = await createUpgradeRecords(data).read(signal);
       const name = record && objectName(record);
-      if (record === undefined || name === undefined) return periodMs;
+      if (record === undefined || name === undefined) return resyncMs;
       const status = statusOf(record, await createFeatureRecords(data).list(signal));
       const wanted = JSON.stringify([record.id, status]);
-      if (wanted === published) return periodMs;
+      if (wanted === published) return resyncMs;
       const client = await kube();
       await client.apply(definition, { signal });
       // Fails until Kubernetes has accepted the type.
@@ -99,7 +99,7 @@ export function publishUpgradeObject({ config, datastore, kube }: UpgradeObjectD
       const isOver = before === "Completed" && status.phase === "FeatureUpgrade";
       if (!isOver) await client.patch(upgrades, { name, subresource: "status" }, { status }, { signal });
       published = wanted;
-      return periodMs;
+      return resyncMs;
     },
   };
 }

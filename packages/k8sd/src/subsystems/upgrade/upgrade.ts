@@ -1,10 +1,13 @@
 import type { UpgradeReportResponse } from "@k8sd/api-types";
 import { isKind } from "@k8sd/lib/app-error.ts";
 import type { Core } from "../../core/core.ts";
+import { upgradeKey } from "../../core/ledger/upgrade-records.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { operation } from "../../core/operations/operation.ts";
 import { storedAsIs } from "../../core/operations/plan.ts";
+import { wokenBy } from "../../core/operations/triggers.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
+import { featuresPrefix } from "../features/common/records.ts";
 import type { StatusApi } from "../status/api.ts";
 import { unreadyReason } from "../status/unready-reason.ts";
 import type { UpgradeApi } from "./api.ts";
@@ -50,13 +53,24 @@ export function createUpgrade(
       operation(upgradeOperation, { input: storedAsIs(), executors: createUpgradeExecutors(core), usesMember: true }),
     ],
     memberControllers: (member) => {
-      const { datastore, kube, hasApiServer } = member;
+      const { datastore, kube, hasApiServer, onKeys } = member;
       return [
         ownUpgrade(member),
         host.snapPackage !== undefined && holdRefresh(host.snapPackage, core),
         member.isControlPlane &&
-          leadUpgrade({ datastore, kube: hasApiServer ? kube : undefined, members: api.candidates, notices, log }),
-        hasApiServer && member.afterApiServer(publishUpgradeObject({ config, datastore, kube })),
+          wokenBy(
+            leadUpgrade({ datastore, kube: hasApiServer ? kube : undefined, members: api.candidates, notices, log }),
+            onKeys(upgradeKey),
+          ),
+        hasApiServer &&
+          member.afterApiServer(
+            wokenBy(
+              publishUpgradeObject({ config, datastore, kube }),
+              config.onChange,
+              onKeys(upgradeKey),
+              onKeys(featuresPrefix),
+            ),
+          ),
       ];
     },
   };

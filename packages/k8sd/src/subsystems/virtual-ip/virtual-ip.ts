@@ -1,7 +1,7 @@
 import type { Core } from "../../core/core.ts";
 import { answers } from "../../core/http/endpoint.ts";
 import { createLedger } from "../../core/ledger/ledger.ts";
-import { wakeable } from "../../core/operations/wakeable.ts";
+import { wokenBy } from "../../core/operations/triggers.ts";
 import type { Subsystem } from "../../core/subsystem.ts";
 import { checkOwnNode } from "./check-addresses.ts";
 import { checkHolders, heldCondition, ownState } from "./check-holders.ts";
@@ -10,8 +10,7 @@ import { runKeepalived } from "./run-keepalived.ts";
 
 /** One address for the API, which keepalived moves between the control planes. */
 export function createVirtualIp(core: Core): Subsystem {
-  const keepalived = wakeable(runKeepalived(core));
-  core.roster.onChange(keepalived.wake);
+  const keepalived = wokenBy(runKeepalived(core), core.roster.onChange);
   return {
     routes: [
       answers("virtualIpState", async () => ownState(core)),

@@ -1,7 +1,7 @@
 import type { Controller } from "../../../core/operations/controller.ts";
+import { resyncMs } from "../../../core/operations/triggers.ts";
 
 const changingMs = 2_000;
-const controlPlaneMs = 5_000;
 const workerMs = 60_000;
 
 /** Takes part in a replacement of the cluster's CAs, also when it began while this node was off. */
@@ -18,7 +18,7 @@ export function followCaRotation(
     reconcile: async (signal) => {
       const isChanging = await (isWorker ? deps.onWorker(signal) : deps.onControlPlane(signal));
       if (isChanging) return changingMs;
-      return isWorker ? workerMs : controlPlaneMs;
+      return isWorker ? workerMs : resyncMs;
     },
   };
 }

@@ -5,6 +5,7 @@ import type { Datastore } from "@k8sd/datastore/client/datastore.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { exists } from "@k8sd/lib/read-file.ts";
 import type { ClusterConfig } from "../../../core/config/types.ts";
+import { isStillRunning, type ProcessStat, readProcessStat } from "../../../core/host/processes.ts";
 import { createLedger } from "../../../core/ledger/ledger.ts";
 import { isTaken } from "../../../core/ledger/lock.ts";
 import { createRefusedConfig, type RefusedConfig } from "../../../core/ledger/refused-config.ts";
@@ -42,8 +43,8 @@ export interface ApplyConfigDeps
   readonly version: string;
 }
 
-/** How often the controller compares the configuration in memory. */
-const lookMs = 500;
+/** While the node is not a member, or an operation changes it. */
+const busyMs = 500;
 /** How often it reads the state of the services and their files, which people stop and edit. */
 const filesMs = 20_000;
 /** Until it asks again for its turn among the control planes. */
@@ -65,7 +66,8 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
   const { host, identity, log, notices } = deps;
   const { services, paths } = host;
   const turn = createUpdateTurn(deps);
-  let looked: { readonly config: unknown; readonly at: number } | undefined;
+  /** The processes of the services when all of them last ran. */
+  let running: { readonly names: string; readonly processes: readonly ProcessStat[] } | undefined;
   let begun = false;
   /** The configuration that failed here or on another control plane. */
   let refused: RefusedConfig | undefined;
@@ -92,7 +94,13 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
 
   async function keepRunning(node: LocalNode, signal: AbortSignal): Promise<void> {
     const names = runningComponents(node).map(({ name }) => name);
+    // Asking the service manager starts a program.
+    if (broken === undefined && running?.names === names.join() && running.processes.every(isStillRunning)) return;
     const statuses = await services.statuses(names, signal);
+    const processes = (await Promise.all(statuses.map(({ pid }) => pid && readProcessStat(pid)))).flatMap(
+      (each) => each || [],
+    );
+    running = processes.length === names.length ? { names: names.join(), processes } : undefined;
     for (const [index, service] of names.entries()) {
       const state = statuses[index]?.state;
       if (state === "running" || state === "starting") continue;
@@ -181,9 +189,8 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
     reconcile: async (signal) => {
       const self = deps.active();
       // Other operations change services themselves.
-      if (self === undefined || deps.isBusy()) return lookMs;
+      if (self === undefined || deps.isBusy()) return busyMs;
       const latest = latestFor(self.node);
-      if (looked?.config === latest && looked !== undefined && performance.now() - looked.at < filesMs) return lookMs;
       const { node } = self;
       await keepRunning(node, signal);
       if (!begun) await begin(node, signal);
@@ -205,11 +212,10 @@ export function applyConfig(deps: ApplyConfigDeps): Controller {
         if (!isDeepStrictEqual(node.config, after.config)) identity.commit({ ...self, node: after }, deps.now());
         await tellEdits(after);
         notices.set("ConfigurationApplied", refused && noticeOf({ kind: "refused", refused }, node.name));
-        looked = { config: latest, at: performance.now() };
         await turn.finish(datastore, node, signal).catch((error: unknown) => {
           log.debug({ error: errorText(error) }, "Cannot end the turn; retrying later");
         });
-        return lookMs;
+        return filesMs;
       }
       try {
         const outcome = await updateInTurn(datastore, node, after, changes, version, signal);

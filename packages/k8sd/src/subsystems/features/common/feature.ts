@@ -1,7 +1,8 @@
 import type { FeatureName } from "@k8sd/api-types";
 import type { ClusterConfig, ResolvedClusterConfig } from "../../../core/config/types.ts";
-import type { KubeClient, Selectors } from "../../../core/kube/kube-client.ts";
-import type { KubeObject, Manifest, Resource } from "../../../core/kube/resources.ts";
+import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import type { KubeObject, Manifest } from "../../../core/kube/resources.ts";
+import type { Watch } from "../../../core/operations/on-objects.ts";
 import type { Note } from "./notes.ts";
 
 /** What a feature's objects depend on. */
@@ -22,13 +23,6 @@ type Health =
   | { readonly working: false; readonly reason: string };
 
 export type Observation = Health & { readonly notes?: readonly Note[] };
-
-/** Objects that a feature depends on. */
-export interface Watch<T extends KubeObject = KubeObject> extends Selectors {
-  readonly resource: Resource<T>;
-  /** Returns the parts whose change matters, or undefined for an object that does not matter. */
-  relevant(object: T): unknown;
-}
 
 /** Ties `relevant` to the type of the resource. */
 export const watch = <T extends KubeObject>(declared: Watch<T>): Watch => declared;

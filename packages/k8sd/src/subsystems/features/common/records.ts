@@ -22,7 +22,7 @@ export interface FeatureRecord {
   readonly state?: FeatureState;
 }
 
-const prefix = "k8sd/status/features/";
+export const featuresPrefix = "k8sd/status/features/";
 
 /** What k8sd has created for each feature, and whether the feature works. */
 export interface FeatureRecords {
@@ -39,10 +39,10 @@ export interface FeatureRecords {
 export function createFeatureRecords(datastore: Pick<Datastore, "range" | "txn">): FeatureRecords {
   const store = createLedgerStore(datastore);
   return {
-    read: (feature, signal) => store.read<FeatureRecord>(prefix + feature, signal),
-    list: async (signal) => (await store.list<FeatureRecord>(prefix, signal)).map(({ value }) => value),
+    read: (feature, signal) => store.read<FeatureRecord>(featuresPrefix + feature, signal),
+    list: async (signal) => (await store.list<FeatureRecord>(featuresPrefix, signal)).map(({ value }) => value),
     write: async (value, seen, signal) => {
-      const key = prefix + value.feature;
+      const key = featuresPrefix + value.feature;
       const revision = await store.swap([{ key, seen }], [{ key, value }], signal);
       if (revision !== undefined) return { value, revision };
       throw new AppError("conflict", `cannot record the feature ${value.feature}: another node did`, {

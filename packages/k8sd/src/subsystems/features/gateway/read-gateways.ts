@@ -4,7 +4,8 @@ import type { IGatewayClass } from "@kubernetes-models/gateway-api/gateway.netwo
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { resourceOf } from "../../../core/kube/kinds.ts";
 import { nodes, type Observed, type Resource, services } from "../../../core/kube/resources.ts";
-import { type Watch, watch } from "../common/feature.ts";
+import type { Watch } from "../../../core/operations/on-objects.ts";
+import { watch } from "../common/feature.ts";
 import { keyOf, type Lister, listAll } from "../common/list-all.ts";
 import { readAddressSource } from "../service-addresses/address-source.ts";
 import { hasNodeAddresses } from "../service-addresses/plan-addresses.ts";

@@ -6,8 +6,9 @@ import {
   ingresses,
   type Manifest,
 } from "../../../core/kube/resources.ts";
+import type { Watch } from "../../../core/operations/on-objects.ts";
 import { featureLabel } from "../common/compare-object.ts";
-import { type Watch, watch } from "../common/feature.ts";
+import { watch } from "../common/feature.ts";
 import { type Lister, listAll } from "../common/list-all.ts";
 import { isOurs } from "../common/ownership.ts";
 import { writerOf } from "../common/patch-objects.ts";

@@ -1,6 +1,7 @@
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { resourceOf } from "../../../core/kube/kinds.ts";
-import { type Watch, watch } from "../common/feature.ts";
+import type { Watch } from "../../../core/operations/on-objects.ts";
+import { watch } from "../common/feature.ts";
 import { type Lister, listAll } from "../common/list-all.ts";
 import { poolAddresses } from "../load-balancer/announcements.ts";
 

@@ -3,7 +3,8 @@ import { defaultPorts } from "../../../core/config/defaults.ts";
 import { tunnelPort } from "../../../core/config/tunnel-port.ts";
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import { type Node, nodes, type Service } from "../../../core/kube/resources.ts";
-import { type Watch, watch } from "../common/feature.ts";
+import type { Watch } from "../../../core/operations/on-objects.ts";
+import { watch } from "../common/feature.ts";
 
 /** Each node writes its `PortReport` there. */
 export const reportAnnotation = "k8sd.io/service-ports";

@@ -1,7 +1,8 @@
 import type { ResolvedClusterConfig } from "../../../core/config/types.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
 import { services } from "../../../core/kube/resources.ts";
-import { type Watch, watch } from "../common/feature.ts";
+import type { Watch } from "../../../core/operations/on-objects.ts";
+import { watch } from "../common/feature.ts";
 import { listAll } from "../common/list-all.ts";
 import { readAddressSource } from "../service-addresses/address-source.ts";
 import { lastWarning } from "../service-addresses/pending-reason.ts";

@@ -1,6 +1,7 @@
 import { isTaken, withClusterLock } from "../../../core/ledger/lock.ts";
 import type { Connections } from "../../../core/node/connections.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
+import { resyncMs } from "../../../core/operations/triggers.ts";
 import type { KnownMember } from "../../../core/peers/roster.ts";
 import type { CleanUpMember } from "./clean-up-member.ts";
 
@@ -11,7 +12,7 @@ export interface LeavingDeps {
   readonly now: () => number;
 }
 
-/** Reads only memory. */
+/** While a member is leaving. */
 const periodMs = 500;
 /** Drain time when the node leaves by itself or the operation that removed it has ended. */
 const drainMs = 60_000;
@@ -42,7 +43,7 @@ export function finishRemovals(self: string, deps: LeavingDeps): Controller {
       const results = await Promise.allSettled(due.map((member) => finish(member, signal)));
       const failed = results.find((result) => result.status === "rejected" && !isTaken(result.reason));
       if (failed?.status === "rejected") throw failed.reason;
-      return periodMs;
+      return deps.members().some(({ state }) => state === "leaving") ? periodMs : resyncMs;
     },
   };
 }

@@ -41,7 +41,7 @@ true
 `;
 
 /** Asks for the name servers of the root, which every name server answers in some way. The text is for printf. */
-const rootQuery = String.raw`k8\1\0\0\1\0\0\0\0\0\0\0\0\2\0\1`;
+export const rootQuery = String.raw`k8\1\0\0\1\0\0\0\0\0\0\0\0\2\0\1`;
 
 /** The kernel refuses this connection at once. Without its answer the machine is too busy, and other missing answers prove nothing. */
 const control: Question = { protocol: "tcp", address: "127.0.0.1", port: 9 };

@@ -16,6 +16,7 @@ import { nameServersNotice, type PodNameServers, readPodNameServers } from "./na
 import type { Probed } from "./offload-trial.ts";
 import type { OtherPodProbes, OtherProbe } from "./other-nodes.ts";
 import { createPodProbe, isConnected, type PodProbe } from "./pod-probe.ts";
+import type { ResidentAsker } from "./resident-asker.ts";
 import type { WaysReview } from "./review-ways.ts";
 import { isReached, type Target, targetsHere, targetsOn } from "./targets.ts";
 
@@ -23,6 +24,8 @@ export interface PodNetworkCheckDeps {
   readonly host: Pick<Host, "run" | "paths">;
   readonly isBusy: () => boolean;
   readonly notices: Pick<Notices, "set">;
+  /** Default: each question starts a process. */
+  readonly resident?: ResidentAsker;
   readonly others: OtherPodProbes;
   readonly ways: WaysReview;
   /** Makes the addresses of this node's probe known to the other nodes. */
@@ -90,6 +93,7 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
 
   /** @returns undefined when the machine does not let k8sd look */
   async function connect(signal: AbortSignal): Promise<PodProbe | Notice | undefined> {
+    deps.resident?.close();
     try {
       const created = await createPodProbe(spec(), host, signal);
       deps.publish(created.addresses);
@@ -164,10 +168,13 @@ export function checkPodNetwork(spec: () => NodeSpec, deps: PodNetworkCheckDeps)
       ...targetsHere(spec(), probe.peer, servers),
       ...(await targetsElsewhere(others.next(cutOff, signal, ways.takeUrgent()), signal)),
     ];
-    const missing = await ask(targets, signal, probe);
-    const known = await foreignNetworkNotice(spec());
     if (silent !== undefined && performance.now() - silent.at > silentMs) silent = undefined;
     const given = silent?.addresses ?? [];
+    const first = await deps.resident?.ask(targets, probe.namespace, signal);
+    const doubtful = targets.filter((target, at) => !isReached(target, first?.[at]));
+    const isKnown = first !== undefined && doubtful.every(({ address }) => given.includes(address));
+    const missing = isKnown ? doubtful : await ask(doubtful, signal, probe);
+    const known = await foreignNetworkNotice(spec());
     const reached = targets.filter((target) => !missing.includes(target));
     if (missing.every(({ address }) => given.includes(address))) {
       renewed = false;

@@ -15,11 +15,10 @@ test("all control planes publish the same ConfigMap, and again after a change or
   await using api = await startApiServer();
   using kube = createKubeClient(api.kubeconfig);
   const { ledger } = cluster.controlPlane();
-  let known: KnownClusterConfig | undefined;
   const controlPlane = () => {
     const { datastore } = cluster.controlPlane();
     return publishConfigMap({
-      config: { current: () => known },
+      config: { onChange: () => () => {} },
       datastore: async () => datastore,
       kube: async () => kube,
       seal: async () => createSeal(new Uint8Array(32)),
@@ -38,10 +37,7 @@ test("all control planes publish the same ConfigMap, and again after a change or
   await second.reconcile(signal());
   expect(await published()).toEqual(created);
 
-  const next = (config: KnownClusterConfig["config"]) => {
-    known = { config: { ...config, kubelet: { "cluster-domain": "a.local" } }, epoch: 1, revision: 1 };
-    return known.config;
-  };
+  const next = (config: KnownClusterConfig["config"]) => ({ ...config, kubelet: { "cluster-domain": "a.local" } });
   await ledger.changeConfig({ id: "1", next }, signal());
   await second.reconcile(signal());
   const changed = await published();

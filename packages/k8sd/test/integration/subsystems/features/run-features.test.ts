@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { type ClusterConfig, clusterConfig } from "../../../../src/core/config/types.ts";
 import { createKubeClient, type KubeClient } from "../../../../src/core/kube/kube-client.ts";
 import type { KnownClusterConfig } from "../../../../src/core/node/cluster-config.ts";
+import { createTrigger } from "../../../../src/core/operations/triggers.ts";
 import type { Feature } from "../../../../src/subsystems/features/common/feature.ts";
 import { createFeatureRecords } from "../../../../src/subsystems/features/common/records.ts";
 import { runFeatures } from "../../../../src/subsystems/features/run-features.ts";
@@ -10,6 +11,7 @@ import { startApiServer, type TestApiServer } from "../../core/kube/api-server.t
 import { createTestCluster, signal } from "../membership/tokens/support.ts";
 
 const path = "/api/v1/namespaces/kube-system/configmaps/dns";
+const ofConfig = createTrigger();
 const within = { interval: 50 };
 
 describe("the features' controller", () => {
@@ -60,16 +62,18 @@ describe("the features' controller", () => {
     const next = (config: ClusterConfig) => ({ ...config, ...clusterConfig.parse(change) });
     await cluster.controlPlane().ledger.changeConfig({ id: JSON.stringify(change) + Math.random(), next }, signal());
     known = { config: clusterConfig.parse(change), epoch: 1, revision: 1 };
+    ofConfig.fire();
   };
   const controlPlane = (features: readonly Feature[], retired: readonly string[] = []) => {
     const { datastore } = cluster.controlPlane();
     return runFeatures({
-      config: { current: () => known },
+      config: { current: () => known, onChange: (listener) => ofConfig.trigger(() => listener(known)) },
       datastore: async () => datastore,
       kube: async () => kube,
       manifests: "/none",
       log: createLogger("silent"),
       now: Date.now,
+      isAlone: () => false,
       isTurn: async () => isTurn,
       features,
       retired,

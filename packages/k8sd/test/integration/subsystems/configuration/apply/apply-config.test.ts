@@ -118,7 +118,7 @@ async function aNode(
     /** What it does to the services until it has nothing more to do. */
     settle: async () => {
       const from = host.services.calls.length;
-      while ((await controller.reconcile(AbortSignal.timeout(240_000))) !== 500);
+      while ((await controller.reconcile(AbortSignal.timeout(240_000))) !== 20_000);
       return host.services.calls.slice(from).filter((call) => !call.startsWith("apply"));
     },
     [Symbol.asyncDispose]: () => host[Symbol.asyncDispose](),

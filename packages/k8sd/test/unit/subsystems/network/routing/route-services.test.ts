@@ -16,7 +16,13 @@ async function commands(hasRoute: boolean): Promise<readonly string[]> {
       return { exitCode: argv.includes("get") && !hasRoute ? 2 : 0, stdout: "", stderr: "" };
     },
   };
-  await routeServices(() => spec, host).reconcile(AbortSignal.timeout(10_000));
+  const controller = routeServices(
+    () => spec,
+    host,
+    async () => "",
+  );
+  // The second run finds the same routes, and starts nothing.
+  for (const _run of [1, 2]) await controller.reconcile(AbortSignal.timeout(10_000));
   return ran;
 }
 
