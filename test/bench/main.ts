@@ -6,6 +6,7 @@ import { benchDatastore } from "./datastore.ts";
 import { benchFailover } from "./failover.ts";
 import { benchFeatures } from "./features.ts";
 import { benchHttp2 } from "./http2.ts";
+import { benchIdle } from "./idle.ts";
 import { benchMesh } from "./mesh.ts";
 import { benchPki } from "./pki.ts";
 import { type Figure, table } from "./result.ts";
@@ -21,6 +22,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   failover: benchFailover,
   features: benchFeatures,
   http2: benchHttp2,
+  idle: benchIdle,
   mesh: benchMesh,
   pki: benchPki,
   soak: benchSoak,
