@@ -9,7 +9,6 @@ import { benchHttp2 } from "./http2.ts";
 import { benchIdle } from "./idle.ts";
 import { benchMesh } from "./mesh.ts";
 import { benchPki } from "./pki.ts";
-import { benchPolicies } from "./policies.ts";
 import { type Figure, table } from "./result.ts";
 import { benchSoak } from "./soak.ts";
 import { benchTunnel } from "./tunnel.ts";
@@ -26,7 +25,6 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   idle: benchIdle,
   mesh: benchMesh,
   pki: benchPki,
-  policies: benchPolicies,
   soak: benchSoak,
   tunnel: benchTunnel,
   upgrade: benchUpgrade,

@@ -3,7 +3,7 @@ export interface Figure {
   readonly name: string;
   readonly value: number;
   /** "" for a count or a ratio. */
-  readonly unit: "" | "%" | "µs" | "ms" | "s" | "MiB" | "MiB/s" | "1/s";
+  readonly unit: "" | "µs" | "ms" | "s" | "MiB" | "MiB/s" | "1/s";
   /** A figure of another system from the same run, and value / reference. */
   readonly reference?: number;
   readonly ratio?: number;

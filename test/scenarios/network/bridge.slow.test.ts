@@ -4,11 +4,7 @@ import { join } from "node:path";
 import type { NetworkPolicy } from "@k8sd/k8sd/core/kube/resources.ts";
 import { type PodLink, readPodLinks } from "@k8sd/k8sd/subsystems/network/cni/pod-links.ts";
 import { renderSourceRules, renderUnencryptedRules } from "@k8sd/k8sd/subsystems/network/firewall/source-rules.ts";
-import { bridgeHooks, forwardHooks } from "@k8sd/k8sd/subsystems/network/policies/hooks.ts";
-import { createPlanner } from "@k8sd/k8sd/subsystems/network/policies/plan-rules.ts";
-import { readPolicy } from "@k8sd/k8sd/subsystems/network/policies/policy.ts";
-import { createRuleTable } from "@k8sd/k8sd/subsystems/network/policies/rule-table.ts";
-import { renderTable } from "@k8sd/k8sd/subsystems/network/policies/ruleset.ts";
+import { renderBroadcasts, renderPolicies } from "@k8sd/k8sd/subsystems/network/policies/policy-rules.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { hostsUnavailable } from "../../hosts/available.ts";
 import { createHost } from "../../hosts/host.ts";
@@ -48,9 +44,9 @@ describe.skipIf(reason !== undefined)("the rules at the bridge of a node, in the
     await sh(`until [ -e /run/got-${name} ]; do sleep 0.1; done`);
   }
 
-  async function apply(tables: Readonly<Record<string, string>>, commands: readonly string[] = []): Promise<void> {
+  async function apply(tables: Readonly<Record<string, string>>): Promise<void> {
     const text = Object.entries(tables).map(([name, chains]) => `table ${name} {\n${chains}}\n`);
-    await host.writeFile("/run/rules", `flush ruleset\n${[...text, ...commands].join("")}`);
+    await host.writeFile("/run/rules", `flush ruleset\n${text.join("")}`);
     await host.run("nft", "-f", "/run/rules");
   }
 
@@ -62,25 +58,21 @@ describe.skipIf(reason !== undefined)("the rules at the bridge of a node, in the
     return [...files.matchAll(/got-(\S+)/g)].flatMap(([, name = ""]) => (name === from ? [] : [name]));
   }
 
-  const node = { name: "n1", network: { nodePodCidrs: ranges } };
-  const policyPods = () =>
-    new Map(
-      links.map(({ uid, addresses, port = "" }) => {
-        const ports = [{ name: "gossip", protocol: "UDP" as const, containerPort: 5000 }];
-        const pod = { uid, node: "n1", namespace: "shop", labels: { app: uid }, addresses, interfaces: [port], ports };
-        return [`shop/${uid}`, pod];
-      }),
-    );
-  const onePolicy = (spec: NonNullable<NetworkPolicy["spec"]>) =>
-    new Map([["shop/p", readPolicy({ metadata: { namespace: "shop", name: "p" }, spec })]]);
-
-  /** @returns the commands for each table */
-  async function policyTables(spec: NonNullable<NetworkPolicy["spec"]>): Promise<readonly [string, string]> {
-    const changes = { policies: onePolicy(spec), pods: policyPods() };
-    return [
-      renderTable("inet k8sd-policies", await createPlanner(forwardHooks(node))(changes)),
-      renderTable("bridge k8sd-broadcasts", await createPlanner(bridgeHooks(node))(changes)),
-    ];
+  function policyTables(spec: NonNullable<NetworkPolicy["spec"]>) {
+    const facts = {
+      policies: [{ metadata: { namespace: "shop" }, spec }],
+      pods: links.map(({ uid, addresses, port = "" }) => ({
+        uid,
+        node: "n1",
+        namespace: "shop",
+        labels: { app: uid },
+        addresses,
+        interfaces: [port],
+        ports: [{ name: "gossip", protocol: "UDP" as const, containerPort: 5000 }],
+      })),
+      namespaces: new Map(),
+    };
+    return { "inet policies": renderPolicies("n1", facts), "bridge broadcasts": renderBroadcasts("n1", facts) };
   }
 
   beforeAll(async () => {
@@ -114,66 +106,26 @@ describe.skipIf(reason !== undefined)("the rules at the bridge of a node, in the
 
   test.each(["10.1.0.255", "255.255.255.255", "224.0.0.1"])("a datagram to %s obeys the policies", async (to) => {
     const ingress = [{ from: [selecting("friend")], ports: [{ protocol: "UDP" as const, port: "gossip" }] }];
-    const tables = await policyTables({ ...selecting("web"), ingress });
-    await apply({}, [tables[0]]);
+    const tables = policyTables({ ...selecting("web"), ingress });
+    await apply({ "inet policies": tables["inet policies"] });
     expect(await send("other", "10.1.0.4", to)).toEqual(["friend", "web"]);
 
-    await apply({}, tables);
+    await apply(tables);
     expect(await send("other", "10.1.0.4", to)).toEqual(["friend"]);
     expect(await send("friend", "10.1.0.3", to)).toEqual(["other", "web"]);
     expect(await send("friend", "10.1.0.3", to, 5001)).toEqual(["other"]);
 
-    await apply({}, await policyTables({ ...selecting("other"), policyTypes: ["Egress"] }));
+    await apply(policyTables({ ...selecting("other"), policyTypes: ["Egress"] }));
     expect(await send("other", "10.1.0.4", to)).toEqual([]);
   });
 
-  test("changes of policies need no new table, and a flushed table is restored", async () => {
-    const { signal } = new AbortController();
-    let replacements = 0;
-    const table = createRuleTable("inet k8sd-policies", {
-      run: async (argv, { input, okExitCodes = [] }) => {
-        if (input?.includes("delete table")) replacements++;
-        await host.writeFile("/run/input", input ?? "");
-        const result = await host.tryRun(argv.map((arg) => (arg === "-" ? "/run/input" : arg)));
-        if (![0, ...okExitCodes].includes(result.exitCode)) throw new Error(result.stderr);
-        return result;
-      },
-    });
-    const plan = createPlanner(forwardHooks(node));
-    const block = (cidr: string, ...except: string[]) => ({ ipBlock: { cidr, except } });
-    const steps = [
-      { from: [selecting("friend")], ports: [{ protocol: "UDP" as const, port: "gossip" }] },
-      { from: [block("10.1.0.2/31"), block("10.1.0.8/31"), block("fd01::2/127"), block("fd01::8/127")] },
-      { from: [block("0.0.0.0/0", "10.1.0.4/31", "10.1.0.8/31"), block("::/0", "fd01::4/128", "fd01::8/128")] },
-      { from: [selecting("friend")], ports: [4000, 5000].map((port) => ({ protocol: "UDP" as const, port })) },
-    ];
-    await apply({});
-    await plan({ pods: policyPods() });
-    for (const rule of steps) {
-      await table.put(await plan({ policies: onePolicy({ ...selecting("web"), ingress: [rule] }) }), true, signal);
-      for (const prefix of ["10.1.0.", "fd01::"]) {
-        expect(await send("friend", `${prefix}3`, `${prefix}2`)).toEqual(["web"]);
-        expect(await send("other", `${prefix}4`, `${prefix}2`)).toEqual([]);
-      }
-    }
-    await table.put(await plan({ pods: new Map([["shop/friend", undefined]]) }), true, signal);
-    expect(await send("friend", "10.1.0.3", "10.1.0.2")).toEqual([]);
-    expect(replacements).toBe(1);
-
-    await sh("nft flush table inet k8sd-policies");
-    await table.put(await plan({}), true, signal);
-    expect(await send("other", "10.1.0.4", "10.1.0.2")).toEqual([]);
-  });
-
   test("Pods find their neighbours and reach them with all rules in place", async () => {
-    const tables = await policyTables({ ...selecting("web"), ingress: [{ from: [selecting("friend")] }] });
-    await apply(
-      {
-        "bridge sources": renderSourceRules(links),
-        "inet plain": renderUnencryptedRules(ranges),
-      },
-      tables,
-    );
+    const tables = policyTables({ ...selecting("web"), ingress: [{ from: [selecting("friend")] }] });
+    await apply({
+      ...tables,
+      "bridge sources": renderSourceRules(links),
+      "inet plain": renderUnencryptedRules(ranges),
+    });
     await sh(`for pod in ${pods.join(" ")}; do ip -n $pod neighbour flush all; done; ip neighbour flush dev cni0`);
     for (const prefix of ["10.1.0.", "fd01::"]) {
       expect(await send("friend", `${prefix}3`, `${prefix}2`)).toEqual(["web"]);
@@ -217,7 +169,7 @@ describe.skipIf(reason !== undefined)("the rules at the bridge of a node, in the
       await sh(`ip link add ${name} up master virbr0 type veth peer name eth0 netns ${name}
         ip -n ${name} link set eth0 up; ip -n ${name} address add fe80::${number}/64 dev eth0`);
     }
-    await apply({}, await policyTables({ podSelector: {} }));
+    await apply(policyTables({ podSelector: {} }));
     await expect.poll(() => send("vm1", "fe80::1%eth0", "fe80::2%eth0")).toEqual(["vm2"]);
   });
 

@@ -4,7 +4,6 @@ import { detectCgroups } from "./cgroups.ts";
 import type { RunningHost } from "./host.ts";
 import { readInterfaces } from "./interfaces.ts";
 import { type HostLog, silentLog } from "./log.ts";
-import { withNftSession } from "./nft-session.ts";
 import { createPaths, type Paths, type PathsOptions } from "./paths.ts";
 import { createPreflight } from "./preflight.ts";
 import { createRun, type Run } from "./run.ts";
@@ -40,8 +39,7 @@ const cgroupMount = "/sys/fs/cgroup";
 export function createHost(options: HostOptions, deps: HostDeps = {}): RunningHost {
   const paths = createPaths(options);
   const cgroups = detectCgroups(cgroupMount);
-  const env = { PATH: searchPath(paths.snap, process.env.PATH) };
-  const run = withNftSession(createRun(env), env);
+  const run = createRun({ PATH: searchPath(paths.snap, process.env.PATH) });
   const { services, resume, close } = createServices(options, paths, run, deps);
   return {
     paths,

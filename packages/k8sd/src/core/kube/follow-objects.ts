@@ -14,48 +14,34 @@ const reopenMs = 200;
 /**
  * Follows all objects of a type until the signal or an error.
  * @param reduce returns what is kept of an object; undefined to leave it out
- * @param seen is called with the kept parts, by `NAMESPACE/NAME`, and the keys that changed, after each change
+ * @param seen is called with the kept parts, by `NAMESPACE/NAME`, after each change
  * @param selectors default: all objects
  */
 export async function followObjects<T extends KubeObject, Kept>(
   kube: Pick<KubeClient, "list" | "watch">,
   resource: Resource<T>,
   reduce: (object: T) => Kept | undefined,
-  seen: (objects: ReadonlyMap<string, Kept>, changed: readonly string[]) => void,
+  seen: (objects: ReadonlyMap<string, Kept>) => void,
   signal: AbortSignal,
   selectors: Selectors = {},
 ): Promise<never> {
   const options = { signal, ...selectors };
-  const objects = new Map<string, Kept>();
-  const keyOf = ({ metadata }: T): string => `${metadata?.namespace ?? ""}/${metadata?.name ?? ""}`;
-  /** @returns false when nothing changed in what is kept */
-  const keep = (key: string, kept: Kept | undefined): boolean => {
-    if (isDeepStrictEqual(kept, objects.get(key))) return false;
-    if (kept === undefined) objects.delete(key);
-    else objects.set(key, kept);
-    return true;
-  };
-
-  async function list(): Promise<string> {
-    const missing = new Set(objects.keys());
-    const changed: string[] = [];
-    const consume = (object: T): true => {
-      const key = keyOf(object);
-      missing.delete(key);
-      if (keep(key, reduce(object))) changed.push(key);
+  for (;;) {
+    const objects = new Map<string, Kept>();
+    /** @returns false when nothing changed in what is kept */
+    const take = (object: T, isDeleted = false): boolean => {
+      const key = `${object.metadata?.namespace ?? ""}/${object.metadata?.name ?? ""}`;
+      const kept = isDeleted ? undefined : reduce(object);
+      if (isDeepStrictEqual(kept, objects.get(key))) return false;
+      if (kept === undefined) objects.delete(key);
+      else objects.set(key, kept);
       return true;
     };
-    const { items, resourceVersion } = await kube.list(resource, { ...options, deadlineMs: listMs, pageSize, consume });
-    items.forEach(consume);
-    for (const key of missing) objects.delete(key);
-    seen(objects, [...changed, ...missing]);
-    return resourceVersion;
-  }
-
-  for (;;) {
-    await followFrom(await list(), { kube, resource, options }, (object, isDeleted) => {
-      const key = keyOf(object);
-      if (keep(key, isDeleted ? undefined : reduce(object))) seen(objects, [key]);
+    const { items, resourceVersion } = await kube.list(resource, { ...options, deadlineMs: listMs, pageSize });
+    for (const object of items) take(object);
+    seen(objects);
+    await followFrom(resourceVersion, { kube, resource, options }, (object, isDeleted) => {
+      if (take(object, isDeleted)) seen(objects);
     });
   }
 }

@@ -3,7 +3,6 @@ import { resourceOf } from "./kinds.ts";
 import { statusError } from "./kube-error.ts";
 import { type KubeconfigContent, parseKubeconfig } from "./kubeconfig.ts";
 import { type KubeObject, type Manifest, type ObjectRef, pods, type Resource, resourcePath } from "./resources.ts";
-import { splitList } from "./split-list.ts";
 import { type ApiRequest, createTransport, parseJson } from "./transport.ts";
 
 export interface CallOptions {
@@ -22,12 +21,10 @@ export interface Selectors {
   readonly fieldSelector?: string;
 }
 
-export interface ListOptions<T = KubeObject> extends ReadOptions, Selectors {
+export interface ListOptions extends ReadOptions, Selectors {
   readonly namespace?: string;
-  /** Reads the list in parts of this many objects, each with its own deadline. */
+  /** Reads the list in parts of this many objects, because an answer has a largest size. */
   readonly pageSize?: number;
-  /** Gets each object as it arrives. The list leaves out those for which it returns true, so they are never in memory together. */
-  readonly consume?: (object: T) => boolean;
 }
 
 export interface KubeList<T extends KubeObject> {
@@ -55,7 +52,7 @@ export interface NamedRef {
 /** A client for the Kubernetes API. Errors are AppErrors with the API's reason in `details.reason`. */
 export interface KubeClient extends Disposable {
   get<T extends KubeObject>(resource: Resource<T>, ref: NamedRef, options: ReadOptions): Promise<T>;
-  list<T extends KubeObject>(resource: Resource<T>, options: ListOptions<T>): Promise<KubeList<T>>;
+  list<T extends KubeObject>(resource: Resource<T>, options: ListOptions): Promise<KubeList<T>>;
   /**
    * Yields each change since a version of the list, until the API server ends the stream after a minute. An error of kind "conflict"
    * means that the version is too old.
@@ -107,23 +104,27 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
 
   async function json<T>(call: Omit<ApiRequest, "signal" | "deadlineMs">, options: CallOptions): Promise<T> {
     const text = await transport.text({ ...call, signal: options.signal, deadlineMs: deadlineOf(options) });
-    return parseObject(text, call.what);
+    const value = parseJson(text);
+    if (typeof value !== "object" || value === null)
+      throw new AppError("internal", `cannot ${call.what}: the Kubernetes API answered with something other than JSON`);
+    // Objects are not validated: the API server is trusted, and all fields of the types are optional.
+    return value as T;
   }
 
-  async function list<T extends KubeObject>(resource: Resource<T>, options: ListOptions<T>): Promise<KubeList<T>> {
-    const { labelSelector, fieldSelector, pageSize, consume, signal } = options;
-    const what = `list ${resource.plural}`;
-    const call = { what, signal, deadlineMs: deadlineOf(options), ...accepted(options, "PartialObjectMetadataList") };
+  async function list<T extends KubeObject>(resource: Resource<T>, options: ListOptions): Promise<KubeList<T>> {
+    const { labelSelector, fieldSelector, pageSize } = options;
     const items: T[] = [];
     for (let next: string | undefined; ; ) {
       const page = { limit: pageSize === undefined ? undefined : String(pageSize), continue: next };
       const path = `${resourcePath(resource, options)}${query({ labelSelector, fieldSelector, ...page })}`;
-      const splitter = splitList((text) => {
-        const item = parseObject<T>(text, what);
-        if (consume?.(item) !== true) items.push(item);
-      });
-      await transport.read({ ...call, method: "GET", path }, splitter.write);
-      const found = parseObject<{ metadata?: { resourceVersion?: string; continue?: string } }>(splitter.end(), what);
+      const found = await json<{
+        items?: T[] | null;
+        metadata?: { resourceVersion?: string; continue?: string };
+      }>(
+        { what: `list ${resource.plural}`, method: "GET", path, ...accepted(options, "PartialObjectMetadataList") },
+        options,
+      );
+      for (const item of found.items ?? []) items.push(item);
       const { resourceVersion = "", continue: rest = "" } = found.metadata ?? {};
       if (rest === "") return { items, resourceVersion };
       next = rest;
@@ -222,14 +223,6 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
       }),
     [Symbol.dispose]: () => transport.close(),
   };
-}
-
-function parseObject<T>(text: string, what: string): T {
-  const value = parseJson(text);
-  if (typeof value !== "object" || value === null)
-    throw new AppError("internal", `cannot ${what}: the Kubernetes API answered with something other than JSON`);
-  // Objects are not validated: the API server is trusted, and all fields of the types are optional.
-  return value as T;
 }
 
 function deadlineOf(options: CallOptions): number {

@@ -2,7 +2,6 @@ import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions, request } from "node:https";
 import { type ConnectionOptions, createSecureContext, type SecureContext } from "node:tls";
 import { AppError } from "@k8sd/lib/app-error.ts";
-import { timeSlices } from "@k8sd/lib/time-slices.ts";
 import { withDeadline } from "@k8sd/lib/wait.ts";
 import { requestError, statusError } from "./kube-error.ts";
 import type { KubeconfigContent } from "./kubeconfig.ts";
@@ -26,14 +25,12 @@ export interface ApiRequest {
 export interface Transport {
   /** @returns the body of a successful answer; throws for any other status */
   text(request: ApiRequest): Promise<string>;
-  /** Passes on a successful answer as it arrives, and lets other work run between its parts. */
-  read(request: ApiRequest, take: (chunk: Buffer) => void): Promise<void>;
   /** @returns the lines of a successful answer as they arrive */
   lines(request: Omit<ApiRequest, "isStream">): AsyncGenerator<string>;
   close(): void;
 }
 
-/** Protects the daemon's memory. */
+/** Enough for a list of 10,000 objects, and bounded to protect the daemon's memory. */
 const maxAnswerBytes = 128 * 1024 * 1024;
 const maxErrorBytes = 64 * 1024;
 
@@ -102,11 +99,6 @@ export function createTransport(config: KubeconfigContent): Transport {
   return {
     text: (call) => guarded(call, async (signal) => readText(await open(call, signal), maxAnswerBytes)),
 
-    read: (call, take) =>
-      guarded(call, async (signal) => {
-        for await (const chunk of chunksOf(await open(call, signal))) take(chunk);
-      }),
-
     async *lines(call) {
       try {
         yield* linesOf(await open({ ...call, isStream: true }, call.signal));
@@ -142,21 +134,11 @@ async function readText(answer: IncomingMessage, limit: number): Promise<string>
   return Buffer.concat(chunks).toString("utf8");
 }
 
-/** A fast server would otherwise keep the process busy for as long as it sends. */
-async function* chunksOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
-  const pause = timeSlices();
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
-    yield chunk;
-    await pause();
-  }
-}
-
 async function* linesOf(answer: IncomingMessage): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let rest = "";
-  for await (const chunk of chunksOf(answer)) {
-    const lines = decoder.decode(chunk, { stream: true }).split("\n");
-    lines[0] = rest + lines[0];
+  for await (const chunk of answer as AsyncIterable<Buffer>) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
     if (rest.length > maxAnswerBytes) throw tooLarge(maxAnswerBytes);
     yield* lines;

@@ -12,18 +12,11 @@ export const ownTables = {
   tunnels: "inet k8sd-tunnels",
   relay: "inet k8sd-relay",
 } as const;
-export type OwnTable = (typeof ownTables)[keyof typeof ownTables];
+type OwnTable = (typeof ownTables)[keyof typeof ownTables];
 
 /** False after a restart of the machine's firewall, which deletes all tables. */
 export async function hasTable(name: OwnTable, host: Pick<Host, "run">, signal: AbortSignal): Promise<boolean> {
   return (await listTables(host, signal)).includes(name);
-}
-
-/** False after the table or its rules were deleted, as by a restart of the machine's firewall. Starts no program. */
-export async function isIntact(name: OwnTable, host: Pick<Host, "run">, signal: AbortSignal): Promise<boolean> {
-  // The kernel numbers the objects of a table, and this rule is the second.
-  const argv = ["nft", "--check", `replace rule ${name} intact handle 2 return`];
-  return (await host.run(argv, { signal, okExitCodes: [1] })).exitCode === 0;
 }
 
 /** @returns family and name of each table */
@@ -62,6 +55,16 @@ export async function replaceTable(
   await host.run(["nft", "-f", "-"], { signal, input: replacement(name, chains) });
 }
 
+/** Throws when the table could not be replaced by this one. Changes nothing. */
+export async function checkTable(
+  name: OwnTable,
+  chains: string,
+  host: Pick<Host, "run">,
+  signal: AbortSignal,
+): Promise<void> {
+  await host.run(["nft", "--check", "-f", "-"], { signal, input: replacement(name, chains) });
+}
+
 export function renderChain(name: string, lines: readonly string[]): string {
   return `\tchain ${name} {\n${lines.map((line) => `\t\t${line}\n`).join("")}\t}\n`;
 }
@@ -87,7 +90,7 @@ export function createOptionalTable(name: OwnTable, host: Pick<Host, "run">) {
       const isSame = chains === wanted;
       if (isSame && !verify && problem === undefined) return undefined;
       try {
-        const isThere = isSame && problem === undefined && (chains === "" || (await isIntact(name, host, signal)));
+        const isThere = isSame && problem === undefined && (chains === "" || (await hasTable(name, host, signal)));
         if (!isThere) await write(chains, signal);
         problem = undefined;
       } catch (error) {
@@ -101,14 +104,8 @@ export function createOptionalTable(name: OwnTable, host: Pick<Host, "run">) {
   };
 }
 
-/** The commands that replace a table by one without other rules than that for `isIntact`. */
-export function emptyTable(name: OwnTable): string {
-  return `${removal(name)}add table ${name}\nadd chain ${name} intact\nadd rule ${name} intact return\n`;
-}
-
 function replacement(name: OwnTable, chains: string): string {
-  return chains === "" ? removal(name) : `${emptyTable(name)}table ${name} {\n${chains}}\n`;
+  // The first line lets the second one succeed when there is no table yet.
+  const removed = `table ${name}\ndelete table ${name}\n`;
+  return chains === "" ? removed : `${removed}table ${name} {\n${chains}}\n`;
 }
-
-/** The first line lets the second one succeed when there is no table yet. */
-const removal = (name: OwnTable): string => `table ${name}\ndelete table ${name}\n`;

@@ -1,14 +1,18 @@
-import { createAlarm } from "@k8sd/lib/alarm.ts";
 import { errorText, isKind } from "@k8sd/lib/app-error.ts";
 import { excerpt } from "@k8sd/lib/excerpt.ts";
+import { sleep } from "@k8sd/lib/wait.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
+import { followObjects } from "../../../core/kube/follow-objects.ts";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
+import { type KubeObject, namespaces, networkPolicies, pods, type Resource } from "../../../core/kube/resources.ts";
 import type { Notice, Notices } from "../../../core/node/notices.ts";
 import type { Controller } from "../../../core/operations/controller.ts";
+import { type PodLink, readPodLinks } from "../cni/pod-links.ts";
+import { watchPodResults } from "../cni/pod-results.ts";
 import { explainNftError } from "../firewall/nft-table.ts";
-import { followChanges } from "./follow-changes.ts";
-import { createPolicyTable, type Unapplied } from "./policy-table.ts";
+import { type PolicyFacts, type PolicyPod, policyPod } from "./policy-rules.ts";
+import { createPolicyTable, type RefusedPolicy, type Unapplied } from "./policy-table.ts";
 
 export interface NetworkPoliciesDeps {
   readonly host: Pick<Host, "run">;
@@ -19,15 +23,15 @@ export interface NetworkPoliciesDeps {
 
 /** Restarting a firewall removes the rules, so they are checked again. */
 const checkMs = 10_000;
-/** Many objects change together. */
-const gatherMs = 20;
-/** Between two runs of nft for the Pods of other nodes, which never rest in a large cluster. */
-const restMs = 500;
+/** Many Pods change together. */
+const gatherMs = 50;
 /** Until a control plane has allowed the node to read the policies, and after its API server was away. */
 const retryMs = 1_000;
 /** A new cluster allows it within seconds. Afterwards Pods that were closed at the start of the machine are opened. */
 const patienceMs = 120_000;
 const condition = "NetworkPoliciesApplied";
+
+type Copies = { -readonly [K in keyof PolicyFacts]?: PolicyFacts[K] };
 
 /**
  * Keeps the rules of NetworkPolicies for the Pods of this node in the kernel, where they also work while k8sd or the API server is down.
@@ -47,9 +51,9 @@ export function enforcePolicies(
   /** An error that the notice tells already. */
   let told: unknown;
 
-  async function report(writing: Promise<Unapplied>, signal: AbortSignal): Promise<void> {
+  async function write(facts: PolicyFacts, signal: AbortSignal): Promise<void> {
     try {
-      notices.set(condition, noticeOf(await writing));
+      notices.set(condition, noticeOf(await table.write(facts, signal)));
     } catch (error) {
       signal.throwIfAborted();
       notices.set(condition, notApplied(explainNftError(error)));
@@ -84,34 +88,72 @@ export function enforcePolicies(
   async function keep(kube: KubeClient, signal: AbortSignal): Promise<void> {
     const ended = new AbortController();
     const until = AbortSignal.any([signal, ended.signal]);
-    const alarm = createAlarm();
-    let [writtenAt, checkAt] = [0, 0];
-    const changed = (isUrgent: boolean): void =>
-      alarm.ringAt(Math.max(performance.now() + gatherMs, isUrgent ? 0 : writtenAt + restMs));
-    const objects = followChanges(kube, spec(), { changed, failed: (error) => ended.abort(error) }, until);
-    const write = table.begin();
+    const copies: Copies = {};
+    const following: Promise<void>[] = [];
+    let changed = Promise.withResolvers<void>();
+    /** Of this node's Pods, by their UID. */
+    let links: ReadonlyMap<string, readonly PodLink[]> = new Map();
+    let hasNewAddresses = true;
+    const follow = <T extends KubeObject, Kept>(
+      resource: Resource<T>,
+      reduce: (object: T) => Kept | undefined,
+      take: (objects: ReadonlyMap<string, Kept>) => void,
+    ): void => {
+      const seen = (objects: ReadonlyMap<string, Kept>): void => {
+        take(objects);
+        changed.resolve();
+      };
+      following.push(followObjects(kube, resource, reduce, seen, until).catch((error) => ended.abort(error)));
+    };
+    follow(
+      networkPolicies,
+      ({ metadata = {}, spec: rules = {} }) => ({
+        metadata: { namespace: metadata.namespace ?? "", name: metadata.name ?? "" },
+        spec: rules,
+      }),
+      (found) => {
+        copies.policies = [...found.values()];
+        hasPolicies = found.size > 0;
+      },
+    );
     try {
       for (;;) {
-        await alarm.wait(until);
-        if (objects.hasPolicies() === false) {
+        const { policies, pods: found, namespaces: labels } = copies;
+        if (policies?.length === 0) {
           await clear(until);
           // Begins anew, without the Pods.
-          if (objects.readsPods()) return;
-          continue;
+          if (following.length > 1) return;
+        } else if (policies !== undefined && following.length === 1) {
+          await watchPodResults(spec().paths, until, () => {
+            hasNewAddresses = true;
+            changed.resolve();
+          });
+          follow(pods, policyPod, (all) => {
+            copies.pods = [...all.values()];
+          });
+          follow(
+            namespaces,
+            ({ metadata }) => ({ name: metadata?.name ?? "", labels: metadata?.labels ?? {} }),
+            (all) => {
+              copies.namespaces = new Map([...all.values()].map(({ name, labels: own }) => [name, own]));
+            },
+          );
+        } else if (policies !== undefined && found !== undefined && labels !== undefined) {
+          if (hasNewAddresses) {
+            // First, because files may change while they are read.
+            hasNewAddresses = false;
+            links = Map.groupBy(await readPodLinks(spec().paths), ({ uid }) => uid);
+          }
+          const current = found.map((pod) => withLinks(pod, links.get(pod.uid)));
+          await write({ policies, pods: current, namespaces: labels }, until);
         }
-        const changes = await objects.take();
-        if (changes === undefined) continue;
-        writtenAt = performance.now();
-        // Timers may fire a little early.
-        const verify = writtenAt + gatherMs >= checkAt;
-        if (verify) checkAt = writtenAt + checkMs;
-        await report(write(changes, verify, until), until);
-        alarm.ringAt(checkAt);
+        await Promise.race([changed.promise, sleep(checkMs, until)]);
+        await sleep(gatherMs, until);
+        changed = Promise.withResolvers();
       }
     } finally {
-      hasPolicies = objects.hasPolicies() ?? hasPolicies;
       ended.abort();
-      await objects.ended();
+      await Promise.all(following);
     }
   }
 
@@ -147,8 +189,14 @@ export function enforcePolicies(
   };
 }
 
+function withLinks(pod: PolicyPod, links: readonly PodLink[] | undefined): PolicyPod {
+  if (links === undefined) return pod;
+  const addresses = [...new Set(links.flatMap((link) => link.addresses))];
+  return { ...pod, addresses, interfaces: links.flatMap(({ port }) => port ?? []) };
+}
+
 function noticeOf({ refused, broadcasts }: Unapplied): Notice | undefined {
-  if (broadcasts === undefined) return refused.size > 0 ? refusedNotice(refused) : undefined;
+  if (broadcasts === undefined) return refused.length > 0 ? refusedNotice(refused) : undefined;
   const message = `On this node, NetworkPolicies do not apply to the broadcasts that Pods receive: ${broadcasts}`;
   return { reason: "BroadcastsPass", message };
 }
@@ -157,10 +205,8 @@ function notApplied(explanation: string): Notice {
   return { reason: "NotApplied", message: `NetworkPolicies are not applied on this node: ${explanation}` };
 }
 
-function refusedNotice(refused: Unapplied["refused"]): Notice {
-  const list = excerpt(
-    [...refused].map(([{ namespace, name }, reason]) => `${namespace}/${name} (${excerpt(reason, 200)})`).join(", "),
-  );
+function refusedNotice(refused: readonly RefusedPolicy[]): Notice {
+  const list = excerpt(refused.map(({ name, reason }) => `${name} (${excerpt(reason, 200)})`).join(", "));
   const message = `On this node, these NetworkPolicies allow nothing, because their rules cannot be applied: ${list}. Change them. All others are in effect.`;
   // The Pods stay isolated, and the author of one policy must not be able to make nodes unready.
   return { reason: "PolicyRefused", message, harmless: true };

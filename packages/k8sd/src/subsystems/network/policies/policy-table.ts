@@ -5,111 +5,118 @@ import { exists } from "@k8sd/lib/read-file.ts";
 import { removeFile, writeFileAtomic } from "@k8sd/lib/write-file.ts";
 import type { NodeSpec } from "../../../core/components/component.ts";
 import type { Host } from "../../../core/host/host.ts";
-import { explainNftError, hasTable, ownTables, renderChain, replaceTable } from "../firewall/nft-table.ts";
-import { acceptDiscovery, bridgeHooks, forwardHooks } from "./hooks.ts";
-import { type Changes, createPlanner, type Plan } from "./plan-rules.ts";
-import type { Policy } from "./policy.ts";
-import { createRuleTable } from "./rule-table.ts";
-import { noRules, type Ruleset } from "./ruleset.ts";
+import type { NetworkPolicy } from "../../../core/kube/resources.ts";
+import {
+  checkTable,
+  createOptionalTable,
+  hasTable,
+  ownTables,
+  renderChain,
+  replaceTable,
+} from "../firewall/nft-table.ts";
+import { type PolicyFacts, renderBroadcasts, renderPolicies } from "./policy-rules.ts";
 
 const closedChain = "until-policies-are-known";
 
 type Spec = Pick<NodeSpec, "name" | "paths" | "network">;
 
+/** A policy whose rules the kernel or `nft` does not take. */
+export interface RefusedPolicy {
+  /** NAMESPACE/NAME */
+  readonly name: string;
+  readonly reason: string;
+}
+
 export interface Unapplied {
-  /** Policies that exceed a limit or whose rules the kernel does not take, and the reasons. */
-  readonly refused: ReadonlyMap<Policy, string>;
+  readonly refused: readonly RefusedPolicy[];
   /** Why the policies do not apply to broadcasts, and the remedy. */
   readonly broadcasts: string | undefined;
 }
 
-/** @param verify also restores deleted rules */
-export type WritePolicies = (changes: Changes, verify: boolean, signal: AbortSignal) => Promise<Unapplied>;
-
 /** The kernel's tables with the rules of NetworkPolicies. */
 export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
-  const policies = createRuleTable(ownTables.policies, host);
-  /** Written separately, so that a kernel without its family still applies the policies to all other packets. */
-  const broadcasts = createRuleTable(ownTables.broadcasts, host);
+  /** Undefined while the rules of an earlier start may be there. */
+  let written: string | undefined;
+  /** By the text of the policy, so that a changed one is tried again. */
+  let refused: ReadonlyMap<string, RefusedPolicy> = new Map();
   /** True while the Pods wait for the policies. */
   let isClosed = false;
   /** Tells the next start of the machine, which deletes all rules, that there are policies. */
   const marker = (): string => join(spec().paths.cniState, "has-network-policies");
-  let isMarked: boolean | undefined;
 
-  async function put(ruleset: Ruleset, verify: boolean, signal: AbortSignal): Promise<void> {
-    const hasRules = ruleset.chains.size > 0;
-    if (hasRules && isMarked !== true) {
-      await writeFileAtomic({ path: marker(), content: "", mode: 0o600 });
-      isMarked = true;
-    }
-    await policies.put(ruleset, verify, signal);
+  /** Written separately, so that a kernel without its family still applies the policies to all other packets. */
+  const broadcasts = createOptionalTable(ownTables.broadcasts, host);
+
+  /** @returns false when the kernel had these rules already */
+  async function put(rules: string, signal: AbortSignal): Promise<boolean> {
+    if (rules === written && (rules === "" || (await hasTable(ownTables.policies, host, signal)))) return false;
+    const isFirst = written === undefined || written === "";
+    if (rules !== "" && isFirst) await writeFileAtomic({ path: marker(), content: "", mode: 0o600 });
+    await replaceTable(ownTables.policies, rules, host, signal);
     isClosed = false;
-    if (!hasRules && isMarked !== false) await removeFile(marker());
-    isMarked = hasRules;
+    if (rules === "") await removeFile(marker());
+    written = rules;
+    return true;
   }
 
-  /** Throws when the kernel takes no rules at all. */
-  async function findRefused({ parts }: Plan, signal: AbortSignal): Promise<ReadonlyMap<Policy, string>> {
-    await policies.check(noRules, signal);
-    const found = new Map<Policy, string>();
-    for (const [policy, own] of parts) {
-      const chains = new Map(own.flatMap((part) => [...part.chains]));
-      const sets = own
-        .flatMap((part) => part.sets)
-        .map(({ name, type }) => [name, { type, elements: new Map() }] as const);
+  async function findRefused(facts: PolicyFacts, signal: AbortSignal): Promise<ReadonlyMap<string, RefusedPolicy>> {
+    const found = new Map<string, RefusedPolicy>();
+    for (const policy of facts.policies) {
+      const rules = renderPolicies(spec().name, { ...facts, policies: [policy] });
+      if (rules === "") continue;
       try {
-        if (chains.size > 0) await policies.check({ ...noRules, chains, sets: new Map(sets) }, signal);
+        await checkTable(ownTables.policies, rules, host, signal);
       } catch (error) {
         signal.throwIfAborted();
-        found.set(policy, errorText(error));
+        const { namespace = "", name = "" } = policy.metadata ?? {};
+        found.set(JSON.stringify(policy), { name: `${namespace}/${name}`, reason: errorText(error) });
       }
     }
     return found;
   }
 
   return {
-    /**
-     * Starts without objects; the first changes must contain all of them. A policy that is refused allows nothing, and does not keep the
-     * others from being applied.
-     */
-    begin: (): WritePolicies => {
-      const [planForward, planBridge] = [createPlanner(forwardHooks(spec())), createPlanner(bridgeHooks(spec()))];
-      let problem: string | undefined;
-      return async (changes, verify, signal) => {
-        let plan = await planForward(changes);
-        try {
-          await put(plan, verify, signal);
-        } catch (error) {
-          signal.throwIfAborted();
-          if (isKind(error, "not-found") || isKind(error, "timeout")) throw error;
-          const refused = await findRefused(plan, signal);
-          if (refused.size === 0) throw error;
-          plan = await planForward({ refused });
-          await put(plan, verify, signal);
-        }
-        const atBridge = await planBridge({ ...changes, refused: plan.refused });
-        try {
-          if (problem === undefined || verify) {
-            await broadcasts.put(atBridge, verify, signal);
-            problem = undefined;
-          }
-        } catch (error) {
-          signal.throwIfAborted();
-          if (atBridge.chains.size > 0) problem = explainNftError(error);
-        }
-        return { refused: plan.refused, broadcasts: problem };
+    /** Applies all policies. One that is refused allows nothing, and does not keep the others from being applied. */
+    write: async (facts: PolicyFacts, signal: AbortSignal): Promise<Unapplied> => {
+      const putWithout = async (known: typeof refused): Promise<Unapplied> => {
+        const policies = facts.policies.map((policy) => (known.has(JSON.stringify(policy)) ? emptied(policy) : policy));
+        const accepted = { ...facts, policies };
+        // A restart of the firewall deletes both tables.
+        const mayBeGone = await put(renderPolicies(spec().name, accepted), signal);
+        refused = known;
+        const problem = await broadcasts.put(renderBroadcasts(spec().name, accepted), mayBeGone, signal);
+        return { refused: [...known.values()], broadcasts: problem };
       };
-    },
-
-    /** Throws only when it leaves rules behind. */
-    clear: async (signal: AbortSignal): Promise<void> => {
-      await broadcasts.put(noRules, false, signal).catch(() => signal.throwIfAborted());
       try {
-        await put(noRules, false, signal);
+        return await putWithout(new Map());
       } catch (error) {
         signal.throwIfAborted();
-        if (isClosed || isMarked === true) throw error;
+        if (isKind(error, "not-found") || isKind(error, "timeout")) throw error;
+        const current = new Set(facts.policies.map((policy) => JSON.stringify(policy)));
+        const still = new Map([...refused].filter(([text]) => current.has(text)));
+        if (still.size > 0) {
+          try {
+            return await putWithout(still);
+          } catch {
+            signal.throwIfAborted();
+            // Another policy is refused too.
+          }
+        }
+        const found = await findRefused(facts, signal);
+        if (found.size === 0) throw error;
+        return await putWithout(found);
+      }
+    },
+
+    clear: async (signal: AbortSignal): Promise<void> => {
+      await broadcasts.put("", true, signal);
+      try {
+        await put("", signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        if (isClosed) throw error;
+        // Without policies, nobody misses the program.
+        written = "";
       }
     },
 
@@ -118,7 +125,7 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
      * @returns false when there is nothing to close
      */
     close: async (signal: AbortSignal): Promise<boolean> => {
-      if (!(await exists(marker()))) return false;
+      if (written !== undefined || !(await exists(marker()))) return false;
       if (await hasTable(ownTables.policies, host, signal)) {
         // The process before may have closed them and ended.
         const argv = ["nft", "list", "chain", ...ownTables.policies.split(" "), closedChain];
@@ -137,11 +144,24 @@ export function createPolicyTable(spec: () => Spec, host: Pick<Host, "run">) {
   };
 }
 
+/** The same policy without anything that it allows. */
+function emptied({ metadata, spec = {} }: NetworkPolicy): NetworkPolicy {
+  const { ingress, egress, ...rest } = spec;
+  return {
+    ...(metadata === undefined ? {} : { metadata }),
+    spec: {
+      ...rest,
+      ...(ingress === undefined ? {} : { ingress: [] }),
+      ...(egress === undefined ? {} : { egress: [] }),
+    },
+  };
+}
+
 function closedPods(podCidrs: readonly string[]): string {
   const lines = [
     "type filter hook forward priority -2; policy accept;",
     "ct state established,related accept",
-    acceptDiscovery,
+    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept",
     ...podCidrs.flatMap((cidr) => {
       const ip = isIpv6(cidr) ? "ip6" : "ip";
       return [`${ip} saddr ${cidr} counter drop`, `${ip} daddr ${cidr} counter drop`];

@@ -29,8 +29,6 @@ let objects: Record<string, readonly KubeObject[]>;
 let listed: string[];
 /** Input of each `nft -f`. */
 let written: string[];
-/** What `nft list tables` prints before the first write. */
-let oldTables: string;
 const notices = createNotices();
 /** Reasons for which the node is not ready. */
 const faults = () => notices.all().flatMap(({ reason, harmless }) => (harmless ? [] : [reason]));
@@ -39,7 +37,6 @@ beforeEach(async () => {
   cniState = await mkdtemp(join(tmpdir(), "k8sd-policies-"));
   stop = new AbortController();
   listed = [];
-  oldTables = "table inet k8sd-policies\n";
   written = [];
 });
 afterEach(async () => {
@@ -63,7 +60,7 @@ function start(run?: Host["run"]) {
   } as unknown as KubeClient;
   const record: Host["run"] = async (_argv, { input }) => {
     if (typeof input === "string") written.push(input);
-    return { exitCode: 0, stdout: written.length === 0 ? oldTables : "", stderr: "" };
+    return { exitCode: 0, stdout: "", stderr: "" };
   };
   const policies = enforcePolicies(() => aNode({ paths: { ...paths, cniState } }), {
     host: { run: run ?? record },
@@ -80,7 +77,7 @@ test("writes the rules of this node's Pods", async () => {
   start();
   await expect
     .poll(() => written[0])
-    .toMatch(/^table inet k8sd-policies\ndelete table inet k8sd-policies\nadd table inet k8sd-policies\n/);
+    .toMatch(/^table inet k8sd-policies\ndelete table inet k8sd-policies\ntable inet k8sd-policies \{/);
   expect(written[0]).toContain("10.1.0.5 : goto");
 });
 
@@ -201,7 +198,6 @@ test("closes the Pods after a start of the machine until the policies are known"
   await running.catch(() => {});
   stop = new AbortController();
   written = [];
-  oldTables = "";
   start();
   await expect.poll(() => written.length).toBe(2);
   expect(written[0]).toContain("ip daddr 10.1.0.0/24 counter drop");
