@@ -33,6 +33,7 @@ export type OperationKind =
   | "fetch-snapshot"
   | "restore"
   | "import-images"
+  | "move-volumes"
   | "purge"
   | "connect-ceph"
   | "erase-plain-text"
