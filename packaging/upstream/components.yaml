@@ -432,9 +432,6 @@ hostLayer:
     - strace
     - libunwind8
     - libfaketime
-    - xfsprogs
-    - libinih1
-    - liburcu8
   minimum: 1.8.9~
   # What must be there afterwards, below usr/.
   files: [sbin/iptables, sbin/ip6tables, sbin/nft, sbin/conntrack, sbin/ipset, bin/busybox, bin/ping, bin/strace]

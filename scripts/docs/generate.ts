@@ -140,7 +140,6 @@ const purposes: Keys<NodeFiles> = {
   workerMark: "exists on workers",
   nodeToken: "token for the header `node-token`",
   rawfileStorage: "default of `local-storage.local-path`",
-  volumeMounts: "the [volumes](../storage.md) that are mounted before kubelet starts",
   kubernetes: "kubeconfigs and certificates",
   kubeconfig: {
     admin: "kubeconfig of the administrator",

@@ -96,8 +96,7 @@ mount --bind /dev/null dev/console
 mount -t devpts -o newinstance,ptmxmode=0666,mode=620,gid=5 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
 mknod dev/loop-control c 10 237
-# All hosts share the machine's loop devices, and each volume takes one.
-for number in $(seq 0 47); do mknod "dev/loop$number" b 7 "$number"; done
+for number in 0 1 2 3 4 5 6 7; do mknod "dev/loop$number" b 7 "$number"; done
 ln -s /proc/self/fd dev/fd
 ln -s fd/0 dev/stdin
 ln -s fd/1 dev/stdout

@@ -191,7 +191,7 @@ export const configKeys = {
   "local-storage.enabled": {
     type: "boolean",
     default: false,
-    meaning: "provide [volumes on the nodes' disks](../storage.md)",
+    meaning: "provide [volumes on the nodes' disks](../features.md#local-storage)",
   },
   "local-storage.local-path": {
     type: "string",
@@ -204,12 +204,6 @@ export const configKeys = {
     meaning: "`Delete` or `Retain`; fixed while `local-storage.enabled` is true",
   },
   "local-storage.default": { type: "boolean", default: true, meaning: "use them for claims without a StorageClass" },
-  "local-storage.enforce-size": {
-    type: "boolean",
-    default: false,
-    newClusterDefault: true,
-    meaning: "give new volumes a [fixed size](../storage.md#sizes) that can grow; otherwise they are plain directories",
-  },
 
   "gateway.enabled": {
     type: "boolean",

@@ -8,7 +8,6 @@ import * as ceph from "./ceph.ts";
 import * as certificates from "./certificates.ts";
 import * as cluster from "./cluster.ts";
 import { type EndpointRules, endpoint } from "./endpoint.ts";
-import { volumeEndpoints } from "./endpoints-volumes.ts";
 import { failoverEvidenceResponse } from "./failover.ts";
 import { featureStates } from "./feature.ts";
 import { nodeHistory, nodeVersions } from "./history.ts";
@@ -333,8 +332,6 @@ export const ownEndpoints = {
     request: images.imagesReport,
     response: images.imagesReportResponse,
   }),
-
-  ...volumeEndpoints,
 
   /** Lists the objects that a purge would delete. */
   planPurge: endpoint({ access: "trusted-control-plane", request: purge.purgePlanRequest, response: purge.purgePlan }),

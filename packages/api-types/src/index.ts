@@ -40,4 +40,3 @@ export * from "./stop-start.ts";
 export * from "./upgrade.ts";
 export * from "./users.ts";
 export type { CheckApiAddressesRequest, VirtualIpState } from "./virtual-ip.ts";
-export type * from "./volumes.ts";

@@ -126,17 +126,6 @@ export const routes = {
   imageArchive: { method: "GET", path: "/1.0/k8sd/images/{id}" },
   reportImages: { method: "POST", path: "/1.0/k8sd/members/images" },
 
-  listVolumes: { method: "GET", path: "/1.0/k8sd/volumes" },
-  moveVolumes: { method: "POST", path: "/1.0/k8sd/volumes/move" },
-  removeVolume: { method: "POST", path: "/1.0/k8sd/volumes/remove" },
-  createVolume: { method: "POST", path: "/1.0/k8sd/node/volumes/create" },
-  maintainVolume: { method: "POST", path: "/1.0/k8sd/node/volumes/maintain" },
-  inspectVolumes: { method: "POST", path: "/1.0/k8sd/node/volumes/inspect" },
-  deleteVolume: { method: "POST", path: "/1.0/k8sd/node/volumes/delete" },
-  offerVolume: { method: "POST", path: "/1.0/k8sd/node/volumes/offer" },
-  volumeJob: { method: "POST", path: "/1.0/k8sd/node/volumes/job" },
-  volumeArchive: { method: "GET", path: "/1.0/k8sd/node/volumes/archives/{id}" },
-
   planPurge: { method: "GET", path: "/1.0/k8sd/features/purge" },
   purgeFeatures: { method: "POST", path: "/1.0/k8sd/features/purge" },
   connectCeph: { method: "POST", path: "/1.0/k8sd/ceph" },

@@ -44,7 +44,6 @@ import { tokensCommand } from "./commands/tokens.ts";
 import { upgradeCommand } from "./commands/upgrade.ts";
 import { usersCommand } from "./commands/users.ts";
 import { versionCommand } from "./commands/version.ts";
-import { volumesCommand } from "./commands/volumes.ts";
 import { capiCommand } from "./commands/x-capi.ts";
 import { shimPidsCommand } from "./commands/x-print-shim-pids.ts";
 import { snapdConfigCommand } from "./commands/x-snapd-config.ts";
@@ -116,7 +115,6 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "certs", create: certsCommand },
       { name: "secrets", create: secretsCommand },
       { name: "upgrade", create: upgradeCommand },
-      { name: "volumes", create: volumesCommand },
       { name: "images", create: imagesCommand },
       { name: "inspect", create: inspectCommand },
       { name: "operations", create: operationsCommand },

@@ -60,8 +60,6 @@ Management:
   secrets [options]                     Manage the encryption of Secrets at rest
   upgrade [options]                     Upgrade all nodes of the cluster, one
                                         after the other
-  volumes [options]                     List the volumes on the nodes' disks,
-                                        and move them
   images [options]                      Import container images from files on
                                         all nodes
   inspect [options] [file]              Collect this node's logs and settings

@@ -50,7 +50,6 @@ local-storage:
   local-path: /var/snap/k8s/common/rawfile-storage
   reclaim-policy: Delete
   default: true
-  enforce-size: true
 gateway:
   enabled: true
   all-listeners: true

@@ -14,7 +14,7 @@ if (reason !== undefined) console.log(`skipped: ${reason}`);
 const config = stringify({
   "cluster-config": {
     network: { enabled: true },
-    "local-storage": { enabled: true, "local-path": "/var/lib/volumes", "enforce-size": false },
+    "local-storage": { enabled: true, "local-path": "/var/lib/volumes" },
   },
 });
 

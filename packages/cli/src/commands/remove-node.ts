@@ -4,24 +4,20 @@ import { type CommonOptions, openSession } from "../session/daemon-session.ts";
 import { CliError, failing } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { outputFlag, subcommand, timeoutFlag } from "../terminal/usage.ts";
-import { moveVolumesFrom } from "./volumes.ts";
 
 interface Options extends CommonOptions {
   readonly force?: boolean;
-  readonly moveVolumes?: boolean;
 }
 
 export function removeNodeCommand(deps: CliDeps): Command {
   const command = subcommand("remove-node", "Remove a node from the cluster", deps)
     .argument("<node-name>", "name, ID or address of the node")
-    .option("--force", "remove the node without draining it, even if etcd loses its quorum")
-    .option("--move-volumes", "first move the volumes on its disk to other nodes");
+    .option("--force", "remove the node without draining it, even if etcd loses its quorum");
   outputFlag(command);
   timeoutFlag(command, "1m30s");
-  return command.action(async (name: string, { force = false, moveVolumes = false, ...options }: Options) => {
+  return command.action(async (name: string, { force = false, ...options }: Options) => {
     if (name === "")
       throw new CliError("Error: The name, ID or address of a node is required; 'k8s status --nodes' shows them.\n");
-    if (moveVolumes) await moveVolumesFrom(name, command, deps);
     const { follow, print } = await openSession(command, deps, options, { operation: true });
     const quoted = JSON.stringify(name);
     deps.printError(`Removing ${quoted} from the Kubernetes cluster. This may take a few seconds, please wait.\n`);

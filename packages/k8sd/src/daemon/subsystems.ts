@@ -25,7 +25,6 @@ import { createStatus } from "../subsystems/status/status.ts";
 import { createStopStart } from "../subsystems/stop-start/stop-start.ts";
 import { createUpgrade } from "../subsystems/upgrade/upgrade.ts";
 import { createVirtualIp } from "../subsystems/virtual-ip/virtual-ip.ts";
-import { createVolumes } from "../subsystems/volumes/volumes.ts";
 import type { DaemonOptions } from "./options.ts";
 
 /** A subsystem with the log that has its name. */
@@ -55,7 +54,6 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   const network = add("network", createNetwork).api;
   add("images", createImages);
   add("features", createFeatures);
-  add("volumes", createVolumes);
   add("ceph", createCeph);
   add("virtual-ip", createVirtualIp);
   add("stop-start", createStopStart);

@@ -115,8 +115,6 @@ export function createPaths(options: PathsOptions) {
     workerMark: join(lock, "worker"),
     nodeToken: join(snapCommon, "node-token"),
     rawfileStorage: join(snapCommon, "rawfile-storage"),
-    /** The mounts of volumes, in the format of fstab. `run-service` mounts them before kubelet starts. */
-    volumeMounts: join(lock, "volumes.fstab"),
 
     kubernetes,
     kubeconfig: {

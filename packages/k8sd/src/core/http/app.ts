@@ -1,9 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { openAsBlob } from "node:fs";
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
-import { pipeline, type Readable } from "node:stream";
 import { getRequestListener } from "@hono/node-server";
-import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { failure, type Method, success } from "@k8sd/api-types";
 import { type Context, Hono } from "hono";
 import type { Logger } from "pino";
@@ -98,7 +96,6 @@ export function createHttpApp(
       return json(body, status);
     }
     if ("file" in row) return fileAnswer(await row.file(ctx), c.env.incoming.headers.range);
-    if ("bytes" in row) return bytesAnswer(await row.bytes(ctx), c.env.outgoing);
     if ("text" in row) return new Response(await row.text(ctx), { headers: { "Content-Type": row.type } });
     const request = row.request && decode(row.request, await read(), row.strict, row.unreadable);
     const streaming = c.env.incoming.headers.accept?.includes(eventStreamType) ?? false;
@@ -187,15 +184,6 @@ async function fileAnswer(path: string, range: string | undefined): Promise<Resp
   return new Response(content.stream(), {
     headers: { "Content-Type": "application/octet-stream", "Content-Length": String(content.size) },
   });
-}
-
-/** Writes to the socket directly, so that an error cuts the connection instead of ending the body. */
-function bytesAnswer(content: Readable, outgoing: ServerResponse): Response {
-  outgoing.writeHead(200, { "Content-Type": "application/octet-stream" });
-  pipeline(content, outgoing, () => {
-    // The client notices the incomplete body.
-  });
-  return new Response(null, { headers: RESPONSE_ALREADY_SENT.headers });
 }
 
 function stream(run: OperationRun<unknown>, envelopeOf: (run: OperationRun<unknown>) => Promise<unknown>): Response {

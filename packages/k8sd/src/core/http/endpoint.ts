@@ -1,4 +1,3 @@
-import type { Readable } from "node:stream";
 import type { AccessRule, EndpointName, EndpointSpec, Method, RequestOf, ResponseOf } from "@k8sd/api-types";
 import { endpoints } from "@k8sd/api-types";
 import type { Logger } from "pino";
@@ -52,8 +51,6 @@ type Answering =
   | { raw(ctx: RequestContext, body: string): Promise<{ readonly status: number; readonly body: unknown }> }
   /** Answers with a file, without the envelope. */
   | { file(ctx: RequestContext): Promise<string> }
-  /** Answers with bytes of unknown length, without the envelope. The stream is destroyed when the client leaves. */
-  | { bytes(ctx: RequestContext): Promise<Readable> }
   /** Answers with a text of this type, without the envelope. */
   | { readonly type: string; text(ctx: RequestContext): Promise<string> };
 
@@ -98,10 +95,6 @@ export function answersText(
 /** @param file returns its path */
 export function answersFile(name: EndpointName, file: (ctx: RequestContext) => Promise<string>): Endpoint {
   return { ...rulesOf(name), file };
-}
-
-export function answersBytes(name: EndpointName, bytes: (ctx: RequestContext) => Promise<Readable>): Endpoint {
-  return { ...rulesOf(name), bytes };
 }
 
 function rulesOf(name: EndpointName): Rules {

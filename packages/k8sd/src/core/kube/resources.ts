@@ -38,8 +38,6 @@ import type {
   IEvent,
   INamespace,
   INode,
-  IPersistentVolume,
-  IPersistentVolumeClaim,
   IPod,
   IPodSpec,
   ISecret,
@@ -135,9 +133,6 @@ export type IngressClass = Observed<IIngressClass>;
 export type Lease = Observed<ILease>;
 export type NetworkPolicy = Observed<INetworkPolicy>;
 export type Node = Observed<INode>;
-export type PersistentVolume = Observed<IPersistentVolume>;
-export type Claim = Observed<IPersistentVolumeClaim>;
-export type StorageClass = Observed<IStorageClass>;
 export type Pod = Observed<IPod>;
 export type Secret = Observed<ISecret>;
 export type Service = Observed<IService>;
@@ -175,13 +170,7 @@ export const networkPolicies: Resource<NetworkPolicy> = {
 };
 export const leases: Resource<Lease> = { api: "/apis/coordination.k8s.io/v1", plural: "leases", namespaced: true };
 export const events: Resource<Event> = { api: "/api/v1", plural: "events", namespaced: true };
-export const persistentVolumes: Resource<PersistentVolume> = {
-  api: "/api/v1",
-  plural: "persistentvolumes",
-  namespaced: false,
-};
-export const claims: Resource<Claim> = { api: "/api/v1", plural: "persistentvolumeclaims", namespaced: true };
-export const storageClasses: Resource<StorageClass> = {
+export const storageClasses: Resource<KubeObject> = {
   api: "/apis/storage.k8s.io/v1",
   plural: "storageclasses",
   namespaced: false,

@@ -33,7 +33,6 @@ export type OperationKind =
   | "fetch-snapshot"
   | "restore"
   | "import-images"
-  | "move-volumes"
   | "purge"
   | "connect-ceph"
   | "erase-plain-text"

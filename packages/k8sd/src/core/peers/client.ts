@@ -25,8 +25,6 @@ export interface PeerClient {
   membership(signal: AbortSignal): Promise<MembershipResponse>;
   /** Reads an image archive from a byte on. */
   archive(id: string, from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>>;
-  /** Reads the files of a volume that the node has offered. */
-  volume(ticket: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>>;
   /** Calls any other endpoint. */
   ask<N extends EndpointName>(name: N, body: unknown, signal: AbortSignal): Promise<ResponseOf<N>>;
 }
@@ -99,7 +97,7 @@ export function createPeerClient(options: PeerClientOptions): PeerClient {
   }
 
   /** Asks one control plane after the other, because not all need to have the archive. */
-  async function read(path: string, from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
+  async function archive(id: string, from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
     const tried = new Set<string>();
     let last: unknown;
     while (tried.size < addresses.length) {
@@ -108,7 +106,7 @@ export function createPeerClient(options: PeerClientOptions): PeerClient {
       });
       tried.add(address);
       try {
-        return await download(socket, address, { path, from }, signal);
+        return await download(socket, address, { path: endpoints.imageArchive.path.replace("{id}", id), from }, signal);
       } catch (error) {
         socket.destroy();
         signal.throwIfAborted();
@@ -119,8 +117,7 @@ export function createPeerClient(options: PeerClientOptions): PeerClient {
   }
 
   return {
-    archive: (id, from, signal) => read(endpoints.imageArchive.path.replace("{id}", id), from, signal),
-    volume: (ticket, signal) => read(endpoints.volumeArchive.path.replace("{id}", ticket), 0, signal),
+    archive,
     reserve: (request, signal) => sendWithRetries("reserveMember", request, signal),
     advance: async (action, signal) => {
       await sendWithRetries("advanceMember", { action } satisfies AdvanceRequest, signal);

@@ -5,15 +5,12 @@ import { sleep } from "@k8sd/lib/wait.ts";
 import type { Targets } from "../ledger/member-addresses.ts";
 import { serverNameFor } from "../pki/api-certificate.ts";
 import { constantTimeEqual, fingerprintOf } from "../pki/fingerprint.ts";
-import { peerKeyOf } from "../pki/peer-key.ts";
 import type { PemPair } from "../pki/supplied.ts";
 
-/** The targets are control planes, unless `workerKey` is set. */
+/** The targets are control planes. */
 export interface DialOptions extends Targets {
   /** SHA-256 of the certificate that all control planes use (DER), lower case hex. */
   readonly fingerprint: string;
-  /** The fingerprint of a worker's key, which identifies it instead. */
-  readonly workerKey?: string;
   /** The client certificate with the node's key. */
   readonly identity: PemPair;
 }
@@ -26,13 +23,7 @@ const handshakeMs = 20_000;
 const headStartMs = 250;
 
 /** @returns a function that connects to any of the control planes that are not excluded */
-export function createDialer({ addresses, fallbacks = [], fingerprint, workerKey, identity }: DialOptions) {
-  function isExpected(socket: TLSSocket): boolean {
-    if (workerKey !== undefined) return peerKeyOf(socket) === workerKey;
-    const certificate = socket.getPeerX509Certificate();
-    return certificate !== undefined && constantTimeEqual(fingerprintOf(certificate), fingerprint);
-  }
-
+export function createDialer({ addresses, fallbacks = [], fingerprint, identity }: DialOptions) {
   /** Connects to a server and verifies its certificate's fingerprint before sending anything. */
   function dial(address: string, signal: AbortSignal): Promise<TLSSocket> {
     const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
@@ -65,7 +56,8 @@ export function createDialer({ addresses, fallbacks = [], fingerprint, workerKey
       limit = setTimeout(onLimit, limitMs);
     });
     socket.once("secureConnect", () => {
-      if (isExpected(socket)) resolve(socket);
+      const certificate = socket.getPeerX509Certificate();
+      if (certificate !== undefined && constantTimeEqual(fingerprintOf(certificate), fingerprint)) resolve(socket);
       else fail(new WrongCluster());
     });
     const settled = (): void => {

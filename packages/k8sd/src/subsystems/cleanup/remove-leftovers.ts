@@ -23,7 +23,6 @@ import { removePodProbe } from "../network/probe/pod-probe.ts";
 import { routeProtocol } from "../network/routing/route-protocol.ts";
 import { tunnelLinks } from "../network/routing/tunnels.ts";
 import { wireguardLink } from "../network/routing/wireguard.ts";
-import { unmountVolumes } from "../volumes/disk/mounts.ts";
 
 type Cleaned = Pick<Host, "paths" | "run">;
 
@@ -33,7 +32,6 @@ const leftovers: Readonly<Record<string, (host: Cleaned, signal: AbortSignal) =>
     const namespaces = await podNamespaces(host.paths.containerd.stateDir);
     await removeContainers(host, signal);
     for (const path of namespaces) await removeNamespace(path, host, signal);
-    await unmountVolumes(host, signal);
     await removePodProbe(host, signal);
     await host.run(["ip", "link", "delete", bridgeName], { signal, okExitCodes: [1] });
     await removeCniConfig(host);

@@ -33,13 +33,7 @@ const byRule: Readonly<Record<Exclude<AccessRule, "anyone">, readonly Caller[]>>
 };
 
 /** Everything that a worker may read with the rule "member". */
-const readByWorkers: readonly EndpointName[] = [
-  "featureStates",
-  "highAvailability",
-  "imageArchive",
-  "listMembers",
-  "volumeArchive",
-];
+const readByWorkers: readonly EndpointName[] = ["featureStates", "highAvailability", "imageArchive", "listMembers"];
 
 /** The words with which docs/security.md describes each endpoint that serves a worker and no stranger. */
 const documented: { readonly [N in EndpointName]?: string } = {
@@ -49,7 +43,6 @@ const documented: { readonly [N in EndpointName]?: string } = {
   highAvailability: "of high availability",
   memberAuthorities: "the CA certificates",
   checkPorts: "the closed ports",
-  volumeArchive: "the volume whose ticket a control plane gave it",
   imageArchive: "all imported image archives",
   prepareMember: "repeats its join",
   reserveMember: "repeats its join",

@@ -2,7 +2,6 @@ import { featureImages } from "../../../core/components/feature-images.ts";
 import { defaultClassAnnotation, type Manifest, type Subject } from "../../../core/kube/resources.ts";
 import type { FeatureFacts } from "../common/feature.ts";
 import { probes, systemTolerations, unprivileged } from "../common/system-pods.ts";
-import { provisioners } from "./names.ts";
 
 export const provisioner = { kind: "Deployment", namespace: "kube-system", name: "local-path-provisioner" } as const;
 
@@ -10,17 +9,32 @@ const { namespace, name } = provisioner;
 const selector = { "app.kubernetes.io/instance": "ck-storage", "app.kubernetes.io/name": name };
 const rbac = "rbac.authorization.k8s.io";
 const configName = "local-path-config";
+/** Not the program's own default, because each of two provisioners of the same name would create and delete every volume. */
+const provisionerName = "k8sd.io/local-path";
 
-/** Volumes and their data stay when these objects are deleted. */
+/** Provides volumes that are directories on the nodes. Volumes and their data stay when these objects are deleted. */
 export function localStorageObjects({
   config,
   otherDefaultClass,
-  hasDirectories,
-}: Pick<FeatureFacts, "config" | "otherDefaultClass"> & { readonly hasDirectories: boolean }): readonly Manifest[] {
+}: Pick<FeatureFacts, "config" | "otherDefaultClass">): readonly Manifest[] {
   const storage = config["local-storage"];
-  const isSized = storage["enforce-size"];
   return [
-    ...(hasDirectories ? localPathProvisioner(storage["local-path"]) : []),
+    { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace, labels: selector } },
+    ...permissions(),
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: configName, namespace, labels: selector },
+      data: {
+        "config.json": JSON.stringify({
+          nodePathMap: [{ node: "DEFAULT_PATH_FOR_NON_LISTED_NODES", paths: [storage["local-path"]] }],
+        }),
+        ...scripts,
+        // JSON is YAML too.
+        "helperPod.yaml": JSON.stringify(helperPod),
+      },
+    },
+    deployment(storage["local-path"]),
     {
       apiVersion: "storage.k8s.io/v1",
       kind: "StorageClass",
@@ -34,34 +48,12 @@ export function localStorageObjects({
           defaultVolumeType: "local",
         },
       },
-      provisioner: isSized ? provisioners.sized : provisioners.directories,
-      ...(isSized && { allowVolumeExpansion: true }),
+      provisioner: provisionerName,
       // The validation allows only these, and "" for the API server's default.
       reclaimPolicy: storage["reclaim-policy"] as "Delete" | "Retain",
       // The volume is created on the node that the scheduler chose for the Pod.
       volumeBindingMode: "WaitForFirstConsumer",
     },
-  ];
-}
-
-function localPathProvisioner(localPath: string): readonly Manifest[] {
-  return [
-    { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace, labels: selector } },
-    ...permissions(),
-    {
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      metadata: { name: configName, namespace, labels: selector },
-      data: {
-        "config.json": JSON.stringify({
-          nodePathMap: [{ node: "DEFAULT_PATH_FOR_NON_LISTED_NODES", paths: [localPath] }],
-        }),
-        ...scripts,
-        // JSON is YAML too.
-        "helperPod.yaml": JSON.stringify(helperPod),
-      },
-    },
-    deployment(localPath),
   ];
 }
 
@@ -162,7 +154,7 @@ function deployment(localPath: string): Manifest {
               env: [
                 { name: "POD_NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } },
                 { name: "SERVICE_ACCOUNT_NAME", value: name },
-                { name: "PROVISIONER_NAME", value: provisioners.directories },
+                { name: "PROVISIONER_NAME", value: provisionerName },
               ],
               ports: [{ name: "health", containerPort: 8080, protocol: "TCP" }],
               ...probes({ path: "/health", port: "health" }, { path: "/ready", port: "health" }),

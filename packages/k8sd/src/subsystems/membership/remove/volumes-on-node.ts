@@ -1,6 +1,12 @@
-import type { INodeSelectorTerm } from "kubernetes-models/v1";
+import type { INodeSelectorTerm, IPersistentVolume } from "kubernetes-models/v1";
 import type { KubeClient } from "../../../core/kube/kube-client.ts";
-import { type Frozen, persistentVolumes } from "../../../core/kube/resources.ts";
+import type { Frozen, Observed, Resource } from "../../../core/kube/resources.ts";
+
+const persistentVolumes: Resource<Observed<IPersistentVolume>> = {
+  api: "/api/v1",
+  plural: "persistentvolumes",
+  namespaced: false,
+};
 
 /**
  * Finds the volumes that only this node can use, because their data is on its disk.

@@ -27,9 +27,7 @@ const trusting = (change: Partial<Fakes> = {}) =>
 
 const callers = ["unix", "member", "worker", "stranger", "nobody"] as const;
 /** Listed here again, so that a new endpoint does not admit workers by mistake. */
-const forWorkers = ["members", "features", "high-availability", "images/{id}", "node/volumes/archives/{id}"].map(
-  (path) => `GET /1.0/k8sd/${path}`,
-);
+const forWorkers = ["members", "features", "high-availability", "images/{id}"].map((path) => `GET /1.0/k8sd/${path}`);
 const isTrusted = (caller: (typeof callers)[number], { method, path }: EndpointSpec) =>
   caller === "unix" || caller === "member" || (caller === "worker" && forWorkers.includes(`${method} ${path}`));
 

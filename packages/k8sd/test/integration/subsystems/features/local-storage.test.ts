@@ -11,7 +11,7 @@ test.each([
   ["rawfile-storage", "700"],
   ["shared", "755"],
 ])("a new volume in %s is open to Pods, and its directory has the mode %s", async (name, mode) => {
-  const objects = localStorageObjects({ config: applyDefaults(emptyClusterConfig()), hasDirectories: true });
+  const objects = localStorageObjects({ config: applyDefaults(emptyClusterConfig()), otherDefaultClass: undefined });
   const setup = objects.find((object) => object.kind === "ConfigMap")?.data?.setup ?? "";
   await using base = await mkdtempDisposable(join(tmpdir(), "k8sd-volumes-"));
   const directory = join(base.path, name);

@@ -5,7 +5,7 @@ import { localStorageObjects } from "../../../../src/subsystems/features/local-s
 
 function objects(storage: object, otherDefaultClass?: string) {
   const config = applyDefaults({ ...emptyClusterConfig(), "local-storage": { enabled: true, ...storage } });
-  const all = localStorageObjects({ config, otherDefaultClass, hasDirectories: true });
+  const all = localStorageObjects({ config, otherDefaultClass });
   return (kind: string) => all.find((object) => object.kind === kind);
 }
 
