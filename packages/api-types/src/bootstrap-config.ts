@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { anyMap, document, flagMap, mapOf, text, textList } from "./bounds.ts";
+import { addonSource } from "./addons.ts";
+import { anyMap, bounds, document, flagMap, mapOf, text, textList } from "./bounds.ts";
 import { userFacingClusterConfig } from "./cluster-config.ts";
 import { suppliedPem } from "./pem.ts";
 
@@ -68,5 +69,6 @@ export const bootstrapConfig = z.strictObject({
   "extra-node-etcd-args": flags,
   "extra-node-containerd-config": anyMap.optional(),
   "containerd-base-dir": text.optional(),
+  addons: z.array(addonSource).max(bounds.list).optional(),
 });
 export type BootstrapConfig = z.infer<typeof bootstrapConfig>;

@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import { addonEndpoints } from "./addons.ts";
 import type { EndpointRules } from "./endpoint.ts";
 import { contractEndpoints } from "./endpoints-contract.ts";
 import { ownEndpoints } from "./endpoints-own.ts";
@@ -6,10 +7,13 @@ import { type EndpointName, type Route, routes } from "./routes.ts";
 import { secretsEndpoints } from "./secrets.ts";
 import { userEndpoints } from "./users.ts";
 
-const rules = { ...contractEndpoints, ...ownEndpoints, ...secretsEndpoints, ...userEndpoints } satisfies Record<
-  EndpointName,
-  unknown
->;
+const rules = {
+  ...contractEndpoints,
+  ...ownEndpoints,
+  ...secretsEndpoints,
+  ...userEndpoints,
+  ...addonEndpoints,
+} satisfies Record<EndpointName, unknown>;
 
 type Spec<N extends EndpointName> = (typeof rules)[N];
 

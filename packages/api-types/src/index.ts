@@ -1,3 +1,4 @@
+export * from "./addons.ts";
 export * from "./address.ts";
 export * from "./agent-api.ts";
 export * from "./audit.ts";

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { addNodeCommand } from "./commands/add-node.ts";
+import { addonCommand } from "./commands/addon.ts";
 import { agentApiCommand } from "./commands/agent-api.ts";
 import { auditCommand } from "./commands/audit.ts";
 import { bootstrapCommand } from "./commands/bootstrap.ts";
@@ -70,7 +71,7 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "config", create: configCommand, hidden: true },
       { name: "users", create: usersCommand },
       { name: "kubectl", create: kubectlCommand },
-      { name: "helm", create: helmCommand, hidden: true },
+      { name: "helm", create: helmCommand },
     ],
   },
   {
@@ -107,6 +108,7 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "disable", create: disableCommand },
       { name: "set", create: setCommand },
       { name: "get", create: getCommand },
+      { name: "addon", create: addonCommand },
       { name: "stop", create: stopCommand },
       { name: "start", create: startCommand },
       { name: "connect-external-ceph", create: connectExternalCephCommand },

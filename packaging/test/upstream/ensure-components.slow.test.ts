@@ -72,6 +72,7 @@ describe("ensureComponents", () => {
       "cni-plugins",
       "containerd",
       "etcd",
+      "helm",
       "kubectl",
       "kubernetes",
       "runc",

@@ -11,6 +11,7 @@ import {
 } from "@k8sd/api-types";
 import type { z } from "zod";
 import { suppliedProblems } from "../pki/check.ts";
+import { addonListProblems } from "./addons.ts";
 import { usesOwnDatastore } from "./datastore-servers.ts";
 import { applyNewClusterDefaults } from "./defaults.ts";
 import { joinProblems, splitBootstrap } from "./from-bootstrap.ts";
@@ -148,7 +149,12 @@ function byPlace({ at: a }: Problem, { at: b }: Problem): number {
 
 function bootstrapProblems(config: BootstrapConfig): readonly Problem[] {
   const { cluster, problems } = splitBootstrap(config);
-  return [...problems, ...problemsOf(applyNewClusterDefaults(cluster)), ...certificateProblems(config, "bootstrap")];
+  return [
+    ...problems,
+    ...problemsOf(applyNewClusterDefaults(cluster)),
+    ...certificateProblems(config, "bootstrap"),
+    ...addonListProblems(config.addons),
+  ];
 }
 
 function bootstrapWarnings(config: BootstrapConfig): readonly Problem[] {
