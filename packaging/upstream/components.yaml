@@ -74,22 +74,6 @@ programs:
         kubectl: k8s.io/kubernetes/cmd/kubectl
       variables: *kubernetesVariables
 
-  helm:
-    version: 4.3.3
-    files: [helm]
-    probe: [version]
-    sources: [release, go]
-    release:
-      url: https://get.helm.sh/helm-v{version}-linux-{arch}.tar.gz
-      checksum: https://get.helm.sh/helm-v{version}-linux-{arch}.tar.gz.sha256sum
-      archivePath: linux-{arch}/{file}
-    go:
-      directory: packaging/upstream/modules/go-helm
-      packages:
-        helm: helm.sh/helm/v4/cmd/helm
-      variables:
-        helm.sh/helm/v4/internal/version.version: v{version}
-
   containerd:
     version: 2.3.8
     files: &containerdFiles [containerd, containerd-shim-runc-v2, ctr]

@@ -34,7 +34,7 @@ export interface EnsureOptions {
 export interface Components {
   /** The directory with all of the following. It never changes. */
   readonly root: string;
-  /** kube-*, kubelet, kubectl, helm, containerd with its shim, ctr, runc, etcd, etcdctl. */
+  /** kube-*, kubelet, kubectl, containerd with its shim, ctr, runc, etcd, etcdctl. */
   readonly bin: string;
   readonly cni: string;
   /** An overlay for a test host's /usr. It exists only with `testHosts`. */

@@ -60,7 +60,6 @@ const fileKeys: Readonly<Record<Described, readonly [initial: unknown, meaning: 
   ],
   "extra-node-containerd-config": ["", "merged into containerd's configuration"],
   "containerd-base-dir": ["", "directory below which containerd keeps all its files"],
-  addons: ["", "[manifests and charts](../add-ons.md#in-the-bootstrap-file) of the new cluster"],
 };
 
 const shapes = [bootstrapConfig.shape, controlPlaneJoinConfig.shape, workerJoinConfig.shape];

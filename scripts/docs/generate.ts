@@ -177,9 +177,6 @@ const purposes: Keys<NodeFiles> = {
   networkManagerConfig: "the interfaces that NetworkManager leaves alone, if it is installed",
   systemdUnits: "units of the services, without snap",
   waitingSnaps: "a snap that waits for [`k8s upgrade`](../install.md#upgrade)",
-  addons: "the [watched folder](../add-ons.md#the-watched-folder) of add-ons",
-  handledAddons: "which files of that folder this node has stored",
-  helmWork: "charts and values while Helm runs",
   snapshots: "default directory of [snapshots](../backup.md)",
   images: "[image archives](../install.md#without-internet-access) to import",
   sharedImages: "image archives of [`k8s images import`](../install.md#without-internet-access)",
@@ -250,13 +247,13 @@ async function help(command: readonly string[]): Promise<string> {
 }
 
 /** Commands that `k8s --help` does not list, because few people need them. */
-const unlisted = ["config", "local-node-status", "list-images"];
+const unlisted = ["config", "local-node-status", "list-images", "helm"];
 
 /** Commands that pass all arguments to another program, also `--help`. */
 const otherPrograms: Readonly<Record<string, string>> = {
   kubectl:
     "Runs `kubectl` with all arguments: `sudo k8s kubectl get pods -A`. On a control plane it has all rights, on a worker those of kubelet. Without root, it uses [your kubeconfig](../users.md#kubectl-and-helm-without-root).",
-  helm: "Runs the package's `helm` with all arguments, on a control plane: `sudo k8s helm list -A`. Without root, it uses your kubeconfig on any node.",
+  helm: "Runs the machine's `helm` with all arguments, on a control plane: `sudo k8s helm list -A`. Without root, it uses your kubeconfig on any node.",
 };
 
 /** Names in the help's lists of commands. */

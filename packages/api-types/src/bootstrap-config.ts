@@ -1,6 +1,5 @@
 import { z } from "zod";
-import { addonSource } from "./addons.ts";
-import { anyMap, bounds, document, flagMap, mapOf, text, textList } from "./bounds.ts";
+import { anyMap, document, flagMap, mapOf, text, textList } from "./bounds.ts";
 import { userFacingClusterConfig } from "./cluster-config.ts";
 import { suppliedPem } from "./pem.ts";
 
@@ -69,6 +68,5 @@ export const bootstrapConfig = z.strictObject({
   "extra-node-etcd-args": flags,
   "extra-node-containerd-config": anyMap.optional(),
   "containerd-base-dir": text.optional(),
-  addons: z.array(addonSource).max(bounds.list).optional(),
 });
 export type BootstrapConfig = z.infer<typeof bootstrapConfig>;

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { addonStatus } from "./addons.ts";
 import { bootstrapConfig } from "./bootstrap-config.ts";
 import { document, name, nanoseconds, text, timestamp } from "./bounds.ts";
 import { userFacingClusterConfig } from "./cluster-config.ts";
@@ -57,8 +56,6 @@ export const clusterStatus = z.object({
   "heard-at": timestamp.optional(),
   /** Beyond the contract: enough members of etcd respond for the cluster to survive the failure of one more. */
   "high-availability": z.boolean().optional(),
-  /** Beyond the contract: the add-ons, if there are any. They do not affect `ready`. */
-  addons: z.array(addonStatus).optional(),
   /** Beyond the contract: the reasons for the value of `ready`. */
   conditions: z.array(condition).optional(),
 });

@@ -1,5 +1,4 @@
 import type { z } from "zod";
-import { addonEndpoints } from "./addons.ts";
 import type { EndpointRules } from "./endpoint.ts";
 import { contractEndpoints } from "./endpoints-contract.ts";
 import { ownEndpoints } from "./endpoints-own.ts";
@@ -7,13 +6,10 @@ import { type EndpointName, type Route, routes } from "./routes.ts";
 import { secretsEndpoints } from "./secrets.ts";
 import { userEndpoints } from "./users.ts";
 
-const rules = {
-  ...contractEndpoints,
-  ...ownEndpoints,
-  ...secretsEndpoints,
-  ...userEndpoints,
-  ...addonEndpoints,
-} satisfies Record<EndpointName, unknown>;
+const rules = { ...contractEndpoints, ...ownEndpoints, ...secretsEndpoints, ...userEndpoints } satisfies Record<
+  EndpointName,
+  unknown
+>;
 
 type Spec<N extends EndpointName> = (typeof rules)[N];
 

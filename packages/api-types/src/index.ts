@@ -1,4 +1,3 @@
-export * from "./addons.ts";
 export * from "./address.ts";
 export * from "./agent-api.ts";
 export * from "./audit.ts";

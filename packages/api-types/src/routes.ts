@@ -120,12 +120,6 @@ export const routes = {
   abortUpgrade: { method: "DELETE", path: "/1.0/k8sd/upgrade" },
   reportRelease: { method: "POST", path: "/1.0/k8sd/upgrade/report" },
 
-  listAddons: { method: "GET", path: "/1.0/k8sd/addons" },
-  applyAddon: { method: "POST", path: "/1.0/k8sd/addons" },
-  previewAddon: { method: "POST", path: "/1.0/k8sd/addon-preview" },
-  removeAddon: { method: "POST", path: "/1.0/k8sd/addon-removal" },
-  getAddon: { method: "GET", path: "/1.0/k8sd/addons/{id}" },
-
   listImages: { method: "GET", path: "/1.0/k8sd/images" },
   importImages: { method: "POST", path: "/1.0/k8sd/images" },
   removeImages: { method: "DELETE", path: "/1.0/k8sd/images/{id}" },

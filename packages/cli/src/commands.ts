@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import { addNodeCommand } from "./commands/add-node.ts";
-import { addonCommand } from "./commands/addon.ts";
 import { agentApiCommand } from "./commands/agent-api.ts";
 import { auditCommand } from "./commands/audit.ts";
 import { bootstrapCommand } from "./commands/bootstrap.ts";
@@ -71,7 +70,7 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "config", create: configCommand, hidden: true },
       { name: "users", create: usersCommand },
       { name: "kubectl", create: kubectlCommand },
-      { name: "helm", create: helmCommand },
+      { name: "helm", create: helmCommand, hidden: true },
     ],
   },
   {
@@ -108,7 +107,6 @@ export const commandGroups: readonly CommandGroup[] = [
       { name: "disable", create: disableCommand },
       { name: "set", create: setCommand },
       { name: "get", create: getCommand },
-      { name: "addon", create: addonCommand },
       { name: "stop", create: stopCommand },
       { name: "start", create: startCommand },
       { name: "connect-external-ceph", create: connectExternalCephCommand },

@@ -16,7 +16,6 @@ General:
   users [options]                       List and revoke the kubeconfigs of 'k8s
                                         config --user'
   kubectl [args...]                     Integrated Kubernetes kubectl client
-  helm [args...]                        Run Helm against this cluster
 
 Clustering:
   bootstrap [options]                   Bootstrap a new Kubernetes cluster
@@ -50,7 +49,6 @@ Management:
   disable [options] <feature...>        Disable core cluster features
   set [options] <key=value...>          Set cluster configuration
   get [options] [feature.key]           Get cluster configuration
-  addon [options]                       Keep manifests and Helm charts deployed
   stop [options]                        Stop the Pods and services of this node
   start [options]                       Start this node after 'k8s stop'
   connect-external-ceph [options]       Create StorageClasses for an existing

@@ -72,7 +72,6 @@ describe("ensureComponents", () => {
       "cni-plugins",
       "containerd",
       "etcd",
-      "helm",
       "kubectl",
       "kubernetes",
       "runc",

@@ -19,7 +19,6 @@ describe("packaging/upstream/components.yaml", () => {
         "kubelet",
         "kube-proxy",
         "kubectl",
-        "helm",
         "containerd",
         "containerd-shim-runc-v2",
         "ctr",
@@ -53,7 +52,6 @@ describe("packaging/upstream/components.yaml", () => {
     ["packaging/upstream/modules/go-containerd", "github.com/containerd/containerd/v2"],
     ["packaging/upstream/modules/go-runc", "github.com/opencontainers/runc"],
     ["packaging/upstream/modules/go-cni", "github.com/containernetworking/plugins"],
-    ["packaging/upstream/modules/go-helm", "helm.sh/helm/v4"],
     ["packaging/upstream/modules/go-etcd", "go.etcd.io/etcd/server/v3"],
   ])("has the same version as %s/go.mod", async (directory, module) => {
     const required = await readFile(join(repository, directory, "go.mod"), "utf8");
@@ -76,7 +74,7 @@ describe("packaging/upstream/components.yaml", () => {
     expect(required).toMatch(new RegExp(`[\\t ]${module} v${go?.version}( // indirect)?\\n`));
   });
 
-  it.each(["go-features", "go-helm", "go-metrics-server", "go-traefik"])(
+  it.each(["go-features", "go-metrics-server", "go-traefik"])(
     "lets %s use the compiled packages of Kubernetes",
     async (directory) => {
       const required = async (name: string) => {

@@ -71,12 +71,11 @@ async function readConfig(options: Options, deps: CliDeps): Promise<BootstrapCon
   if (options.file) {
     const quoted = JSON.stringify(options.file);
     try {
-      const [{ documents }, { readConfigFile }, { withAbsolutePaths }] = await Promise.all([
+      const [{ documents }, { readConfigFile }] = await Promise.all([
         import("@k8sd/k8sd/core/config/user-files.ts"),
         import("../input/config-file.ts"),
-        import("../input/addon-source.ts"),
       ]);
-      return withAbsolutePaths((await readConfigFile(options.file, documents.bootstrap, deps)).value, options.file);
+      return (await readConfigFile(options.file, documents.bootstrap, deps)).value;
     } catch (error) {
       const { ConfigFileError } = await import("../input/config-file.ts");
       if (error instanceof ConfigFileError && error.parsed)

@@ -5,15 +5,19 @@ import { CliError } from "../terminal/cli-error.ts";
 import type { CliDeps } from "../terminal/deps.ts";
 import { passthroughCommand } from "../terminal/usage.ts";
 
+const install = "Install it with 'sudo snap install helm --classic' or from https://helm.sh/docs/intro/install/.";
+
 export function helmCommand(deps: CliDeps): Command {
-  const command = passthroughCommand("helm", "Run Helm against this cluster", deps);
+  const command = passthroughCommand("helm", "Run the machine's helm against this cluster", deps);
   return command.action(async (args: readonly string[]) => {
     const isRoot = deps.uid() === 0;
     if (!isRoot) (await import("../session/own-kubeconfig.ts")).requireOwnKubeconfig(deps, args);
     const env = isRoot ? { KUBECONFIG: await rootKubeconfig(command, deps) } : {};
-    const { execProgram } = await import("../terminal/exec-program.ts");
+    const { findProgram } = await import("../terminal/exec-program.ts");
+    const file = findProgram(deps, "helm");
+    if (file === undefined) throw new CliError(`Error: helm binary not found. ${install}\n`);
     const { bypassProxy } = await import("../session/bypass-proxy.ts");
-    execProgram(deps, "helm", args, { ...env, ...bypassProxy(deps) });
+    deps.exec(file, [file, ...args], { ...deps.env, ...env, ...bypassProxy(deps) });
   });
 }
 

@@ -1,5 +1,4 @@
 import type { CertificateAuthorityStatus, CertificateStatus, ClusterStatus, DatastoreMember } from "@k8sd/api-types";
-import { needsAttention, stateText } from "../format/addons.ts";
 import { residualTime } from "../format/certificates.ts";
 import { reasonText, unreachableText } from "../format/mesh.ts";
 import { logOf, wordsOf } from "./conditions.ts";
@@ -26,7 +25,6 @@ export function problemsOf(facts: ClusterFacts): readonly Problem[] {
     ofDatastore,
     ofCertificates,
     ofFeatures,
-    ofAddons,
     ofOperations,
     ofSnapshots,
     ofUpgrade,
@@ -187,15 +185,6 @@ const ofFeatures: Find = ({ status: { value } }) => {
     return [{ state: "warning", subject: `Feature ${name}`, message, command: "sudo k8s kubectl get pods -A" }];
   });
 };
-
-const ofAddons: Find = ({ status: { value } }) =>
-  (value?.addons ?? []).filter(needsAttention).map((addon) => ({
-    state: "warning",
-    subject: `Add-on ${addon.name}`,
-    message: stateText(addon),
-    command: "sudo k8s addon list",
-    since: addon["updated-at"],
-  }));
 
 /** The last failure of each kind in the last day, unless the operation has succeeded since. */
 const ofOperations: Find = ({ operations: { value = [] }, now }) => {

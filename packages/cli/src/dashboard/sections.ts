@@ -1,5 +1,4 @@
 import type { CertificateStatus, ClusterStatus, DatastoreMember, OperationStatus } from "@k8sd/api-types";
-import { needsAttention, stateText } from "../format/addons.ts";
 import { auditRow } from "../format/audit.ts";
 import { residualTime } from "../format/certificates.ts";
 import { datastoreState, mebibytes } from "../format/datastore.ts";
@@ -17,7 +16,6 @@ export function sectionsOf(facts: ClusterFacts): readonly Section[] {
     nodes(facts),
     datastore(facts),
     features(facts),
-    addons(facts),
     certificates(facts),
     operations(facts),
     versions(facts),
@@ -155,17 +153,6 @@ function features({ status }: ClusterFacts) {
       return { ...(text.startsWith("not ready") ? { state: "warning" } : {}), cells: [name, text] };
     });
   });
-}
-
-function addons({ status }: ClusterFacts) {
-  if (status.value?.addons === undefined) return [];
-  const table: Table = { id: "addons", title: "Add-ons", columns: ["Add-on", "State", "Source"], empty: "" };
-  return section(status, table, (value) =>
-    (value.addons ?? []).map((addon): Row => {
-      const state = addon.state === "ready" ? "ok" : needsAttention(addon) ? "warning" : undefined;
-      return { ...(state && { state }), cells: [addon.name, stateText(addon), addon.source] };
-    }),
-  );
 }
 
 function certificates({ certificates: fact, now }: ClusterFacts) {

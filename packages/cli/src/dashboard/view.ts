@@ -28,7 +28,7 @@ export interface Problem {
 }
 
 export interface Section {
-  /** nodes, datastore, features, addons, certificates, operations, versions or audit */
+  /** nodes, datastore, features, certificates, operations, versions or audit */
   readonly id: string;
   readonly title: string;
   /** Time of the facts when they are old. */

@@ -1,5 +1,4 @@
 import type { ClusterStatus, Condition, FeatureStatus, NodeStatus } from "@k8sd/api-types";
-import { stateText } from "./addons.ts";
 import { nodeStatusFields } from "./node-status.ts";
 import type { Output } from "./output.ts";
 import { table } from "./table.ts";
@@ -13,8 +12,7 @@ const zeroTime = "0001-01-01T00:00:00Z";
 export function clusterStatusOutput(status: ClusterStatus, { nodes = false } = {}): Output {
   return {
     plain: () => [...lines(status), ...(nodes ? nodeTable(status) : [])].join("\n"),
-    notes: () =>
-      [...reasons(status), ...addonLines(status), ...silent(status.nodes ?? [])].map((line) => `${line}\n`).join(""),
+    notes: () => [...reasons(status), ...silent(status.nodes ?? [])].map((line) => `${line}\n`).join(""),
     json: () => json(status),
     yaml: () => yaml(status),
   };
@@ -50,10 +48,6 @@ function reasons({ ready, conditions = [] }: ClusterStatus): string[] {
   const notes = unmet.filter(({ harmless }) => ready || harmless);
   const causes = unmet.filter((condition) => !notes.includes(condition));
   return [...section("not ready because:", causes), ...section("notes:", notes)];
-}
-
-function addonLines({ addons = [] }: ClusterStatus): string[] {
-  return addons.length === 0 ? [] : ["", "add-ons:", ...addons.map((addon) => `  ${addon.name}: ${stateText(addon)}`)];
 }
 
 type Nodes = NonNullable<ClusterStatus["nodes"]>;
@@ -117,7 +111,6 @@ function json(status: ClusterStatus): unknown {
     ...(status.nodes === undefined ? {} : { nodes: status.nodes }),
     ...(status["heard-at"] === undefined ? {} : { "heard-at": status["heard-at"] }),
     ...(status["high-availability"] === undefined ? {} : { "high-availability": status["high-availability"] }),
-    ...(status.addons === undefined ? {} : { addons: status.addons }),
     ...(status.conditions === undefined ? {} : { conditions: status.conditions }),
   };
 }
@@ -138,7 +131,6 @@ function yaml(status: ClusterStatus): YamlValue {
     ...(status.nodes === undefined ? {} : { nodes: status.nodes.map(yamlNode) }),
     ...(status["heard-at"] === undefined ? {} : { "heard-at": new PlainScalar(status["heard-at"]) }),
     ...(status["high-availability"] === undefined ? {} : { "high-availability": status["high-availability"] }),
-    ...(status.addons === undefined ? {} : { addons: status.addons }),
     ...(status.conditions === undefined ? {} : { conditions: status.conditions.map(yamlCondition) }),
   };
 }

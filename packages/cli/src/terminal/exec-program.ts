@@ -18,6 +18,15 @@ export function execProgram(
   deps.exec(file, [file, ...args], { ...deps.env, ...env });
 }
 
+/** Looks in this installation first, then on the machine. */
+export function findProgram(deps: CliDeps, name: string): string | undefined {
+  // sudo removes the directory of snaps from PATH on some systems.
+  const machine = (deps.env.PATH ?? "").split(":").filter((directory) => directory.startsWith("/"));
+  return [binOf(deps), ...machine, "/usr/local/bin", "/snap/bin"]
+    .map((directory) => join(directory, name))
+    .find(isExecutable);
+}
+
 /** The directory of this installation. */
 export const snapOf = ({ env }: CliDeps): string => env.SNAP || "/snap/k8s/current";
 

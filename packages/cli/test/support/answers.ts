@@ -271,33 +271,6 @@ const answers: { readonly [N in EndpointName]?: ResponseOf<N> } = {
     kubernetes: "1.37.0",
     nodes: [{ name: "node-a", role: "control-plane", state: "waiting" }],
   },
-  listAddons: {
-    addons: [
-      {
-        name: "shop",
-        id: "op-1",
-        state: "not-ready",
-        message: "Deployment shop/web: 0 of 1 Pods are available",
-        source: "/srv/shop",
-        kept: ["PersistentVolumeClaim shop/old: it holds data"],
-        "updated-at": "2026-08-21T09:30:00.000Z",
-      },
-    ],
-  },
-  getAddon: {
-    name: "shop",
-    id: "op-1",
-    state: "ready",
-    message: "",
-    source: "/srv/shop",
-    "updated-at": "2026-08-21T09:30:00.000Z",
-  },
-  applyAddon: { id: "op-1", warnings: [] },
-  previewAddon: {
-    changes: [{ action: "change", object: "ConfigMap shop/web", detail: "@@ -1,1 +1,1 @@\n-a: b\n+a: c" }],
-    warnings: [],
-  },
-  removeAddon: { id: "op-1" },
   listImages: {
     archives: [
       {

@@ -3,7 +3,6 @@ import type { Core } from "../core/core.ts";
 import type { OperationsApi } from "../core/operations/api.ts";
 import { createOperationsApi } from "../core/operations/api.ts";
 import type { Subsystem } from "../core/subsystem.ts";
-import { createAddons } from "../subsystems/addons/addons.ts";
 import { createAddress } from "../subsystems/address/address.ts";
 import { createAgentApi } from "../subsystems/agent-api/agent-api.ts";
 import type { AuthApi } from "../subsystems/auth/api.ts";
@@ -55,7 +54,6 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   const network = add("network", createNetwork).api;
   add("images", createImages);
   add("features", createFeatures);
-  const addons = add("addons", createAddons).api;
   add("ceph", createCeph);
   add("virtual-ip", createVirtualIp);
   add("stop-start", createStopStart);
@@ -71,7 +69,7 @@ export function createSubsystems(core: Core, options: Pick<DaemonOptions, "certi
   add("failover", createFailover);
   add("repair", createRepair);
   add("security", createSecurity);
-  const status = add("status", createStatus, { network, datastore, addons }).api;
+  const status = add("status", createStatus, { network, datastore }).api;
   const upgrade = add("upgrade", createUpgrade, { status }).api;
   const operations = createOperationsApi(core, membership.join.cancel);
   add("agent-api", createAgentApi, {

@@ -8,9 +8,7 @@ const core = "host pki kube node-db operations mesh datastore components config 
   " ",
 );
 const subsystems = [
-  ..."network images features addons ceph virtual-ip cleanup stop-start auth configuration certificates datastore".split(
-    " ",
-  ),
+  ..."network images features ceph virtual-ip cleanup stop-start auth configuration certificates datastore".split(" "),
   ..."secrets membership recovery address backup failover repair security status upgrade agent-api".split(" "),
 ];
 

@@ -11,7 +11,6 @@ import {
 } from "@k8sd/api-types";
 import type { z } from "zod";
 import { suppliedProblems } from "../pki/check.ts";
-import { addonListProblems } from "./addons.ts";
 import { usesOwnDatastore } from "./datastore-servers.ts";
 import { applyNewClusterDefaults } from "./defaults.ts";
 import { joinProblems, splitBootstrap } from "./from-bootstrap.ts";
@@ -149,12 +148,7 @@ function byPlace({ at: a }: Problem, { at: b }: Problem): number {
 
 function bootstrapProblems(config: BootstrapConfig): readonly Problem[] {
   const { cluster, problems } = splitBootstrap(config);
-  return [
-    ...problems,
-    ...problemsOf(applyNewClusterDefaults(cluster)),
-    ...certificateProblems(config, "bootstrap"),
-    ...addonListProblems(config.addons),
-  ];
+  return [...problems, ...problemsOf(applyNewClusterDefaults(cluster)), ...certificateProblems(config, "bootstrap")];
 }
 
 function bootstrapWarnings(config: BootstrapConfig): readonly Problem[] {

@@ -160,11 +160,6 @@ export function createPaths(options: PathsOptions) {
     },
     /** A snap waits here for `k8s upgrade`. */
     waitingSnaps: join(snapCommon, "releases"),
-    /** Manifests and charts that a control plane stores as add-ons. */
-    addons: join(snapCommon, "addons"),
-    handledAddons: join(lock, "handled-addons.json"),
-    /** Charts and their values, while Helm runs. */
-    helmWork: join(state, "helm"),
     /** Default directory for snapshots of the cluster. */
     snapshots: join(snapCommon, "snapshots"),
     /** Archives that k8sd imports into containerd, for hosts without a registry. */

@@ -67,7 +67,7 @@ export interface KubeClient extends Disposable {
    * Creates or changes an object so that it has all fields of the manifest, also those that others have changed (server-side
    * apply). Fields of an earlier manifest that are not in this one are removed.
    */
-  apply(manifest: Manifest, options: ApplyOptions): Promise<KubeObject>;
+  apply(manifest: Manifest, options: WriteOptions): Promise<KubeObject>;
   /** @returns false when there was nothing to delete */
   delete(resource: Resource<KubeObject>, ref: NamedRef, options: DeleteOptions): Promise<boolean>;
   /** Reads any other path as text: `/readyz`, `/version`, a Pod's log. */
@@ -79,16 +79,7 @@ interface WriteOptions extends CallOptions {
   readonly fieldManager?: string;
 }
 
-interface ApplyOptions extends WriteOptions {
-  /** For a kind that is not among k8sd's own. */
-  readonly resource?: Resource<KubeObject>;
-  /** Returns the result without storing it. */
-  readonly dryRun?: boolean;
-}
-
 export interface DeleteOptions extends CallOptions {
-  /** Also deletes what the object owns, which is not the default for a Job. */
-  readonly cascades?: true;
   /** Deletes only the object with this UID. A new object with the same name causes an error of kind "conflict". */
   readonly uid?: string;
   /** Deletes only this version of the object, with the same error otherwise. */
@@ -193,14 +184,14 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
         options,
       ),
     apply: (manifest, options) => {
-      const resource = options.resource ?? resourceOf(manifest);
+      const resource = resourceOf(manifest);
       const { name, namespace } = manifest.metadata;
       const ref = { name, ...definedNamespace(namespace) };
       return json(
         {
           what: `apply ${title(resource, ref)}`,
           method: "PATCH",
-          path: `${resourcePath(resource, ref)}${query({ fieldManager: options.fieldManager ?? fieldManager, force: "true", dryRun: options.dryRun ? "All" : undefined })}`,
+          path: `${resourcePath(resource, ref)}${query({ fieldManager: options.fieldManager ?? fieldManager, force: "true" })}`,
           body: manifest,
           contentType: "application/apply-patch+yaml",
         },
@@ -211,11 +202,10 @@ export function createKubeClient(kubeconfig: string | KubeconfigContent): KubeCl
       const path = resourcePath(resource, ref);
       try {
         const { uid, resourceVersion, graceSeconds } = options;
-        const propagationPolicy = options.cascades && "Background";
-        const isPlain = (uid ?? resourceVersion ?? graceSeconds ?? propagationPolicy) === undefined;
+        const isPlain = (uid ?? resourceVersion ?? graceSeconds) === undefined;
         const body = isPlain
           ? {}
-          : { body: { preconditions: { uid, resourceVersion }, gracePeriodSeconds: graceSeconds, propagationPolicy } };
+          : { body: { preconditions: { uid, resourceVersion }, gracePeriodSeconds: graceSeconds } };
         await json({ what: `delete ${title(resource, ref)}`, method: "DELETE", path, ...body }, options);
         return true;
       } catch (error) {

@@ -42,13 +42,12 @@ export interface StatusDeps extends ObserverDeps, Pick<NodeContext, "nodeKey" | 
 
 export interface StatusSources extends ObserverSources {
   readonly samples: Samples;
-  readonly addons: (signal: AbortSignal) => Promise<ClusterStatus["addons"]>;
 }
 
 export type StatusApi = ReturnType<typeof createStatusApi>;
 
 /** The status of this node and its cluster. */
-export function createStatusApi(deps: StatusDeps, { samples, addons: readAddons, ...sources }: StatusSources) {
+export function createStatusApi(deps: StatusDeps, { samples, ...sources }: StatusSources) {
   const { member, connections, roster, liveness, notices, now } = deps;
   const features = createFeatureStates(deps);
   const observe = createNodeObserver(deps, sources);
@@ -92,7 +91,6 @@ export function createStatusApi(deps: StatusDeps, { samples, addons: readAddons,
       const input = self.node;
       const isWorker = input.spec.role === "worker";
       const known = features.read(input, signal);
-      const readingAddons = readAddons(signal);
       const hasEtcd = !isWorker && input.spec.datastore.engine === "etcd" && deps.original() === undefined;
       const votes = findWithoutVote(
         hasEtcd ? otherControlPlanes(self) : [],
@@ -119,7 +117,6 @@ export function createStatusApi(deps: StatusDeps, { samples, addons: readAddons,
       ]);
       const ready = conditions.every(({ ok, harmless }) => ok || harmless);
       const { datastore } = input.spec;
-      const addons = await readingAddons;
       const heardAt = isWorker ? roster.heardAt() : undefined;
       return {
         ...(ready ? { ready: true as const } : {}),
@@ -133,7 +130,6 @@ export function createStatusApi(deps: StatusDeps, { samples, addons: readAddons,
         nodes: nodeStatuses(),
         ...(heardAt === undefined ? {} : { "heard-at": new Date(heardAt).toISOString() }),
         "high-availability": isHighlyAvailable,
-        ...(addons && { addons }),
         conditions,
       };
     },

@@ -3,7 +3,6 @@ import { k8sdTargetsOf } from "../../core/ledger/member-addresses.ts";
 import type { Controller } from "../../core/operations/controller.ts";
 import { connectToControlPlane } from "../../core/peers/any-control-plane.ts";
 import type { Member, Subsystem } from "../../core/subsystem.ts";
-import type { AddonsApi } from "../addons/api.ts";
 import type { NetworkApi } from "../network/api.ts";
 import type { StatusApi } from "./api.ts";
 import { createStatusApi } from "./api.ts";
@@ -20,16 +19,11 @@ import { watchPorts } from "./watch-ports.ts";
 /** Conditions of the node and its cluster, their history, and the daemon's metrics. */
 export function createStatus(
   core: Core,
-  uses: { readonly network: NetworkApi; readonly datastore: ObserverSources; readonly addons: AddonsApi },
+  uses: { readonly network: NetworkApi; readonly datastore: ObserverSources },
 ): Subsystem & { readonly api: StatusApi } {
   const { contact, journal, liveness, members, nodeKey, notices, paths } = core;
   const samples = createSamples(core.db, core.now);
-  const api = createStatusApi(core, {
-    moving: uses.datastore.moving,
-    health: uses.datastore.health,
-    addons: uses.addons.forStatus,
-    samples,
-  });
+  const api = createStatusApi(core, { moving: uses.datastore.moving, health: uses.datastore.health, samples });
 
   const ports = (): Controller =>
     watchPorts(core.member, {

@@ -10,7 +10,7 @@ import { resealAccess } from "../../../core/secrets/datastore-access.ts";
 import type { Keyring } from "../../../core/secrets/keyring.ts";
 import { type KeyRecord, sealRecordKey } from "../../../core/secrets/saved-keys.ts";
 import { createSeal, sealedWith, sealKeyId } from "../../../core/secrets/seal.ts";
-import { addonContentPrefix, sealedRecords } from "../../../core/secrets/sealed-records.ts";
+import { sealedRecords } from "../../../core/secrets/sealed-records.ts";
 
 export interface RotationDeps {
   readonly ring: Keyring;
@@ -73,7 +73,7 @@ export function createRotation(deps: RotationDeps) {
   async function resealValues(store: LedgerStore, id: string, signal: AbortSignal): Promise<boolean> {
     const seal = createSeal(Buffer.concat([...(await ring.keys())]));
     let all = true;
-    for (const key of [...sealedRecords, ...(await store.keys(addonContentPrefix, signal))]) {
+    for (const key of sealedRecords) {
       const seen = await store.read<string>(key, signal);
       if (seen === undefined || sealedWith(seen.value) === id) continue;
       const value = seal.seal(seal.open(seen.value, key), key);

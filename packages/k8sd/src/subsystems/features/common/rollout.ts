@@ -64,8 +64,7 @@ function isRolledOut(kind: WorkloadRef["kind"], { metadata, spec, status = {} }:
   return updatedReplicas >= (spec?.replicas ?? 1) && replicas <= updatedReplicas && availableReplicas > 0;
 }
 
-/** Explains why a Pod does not start. */
-export function startProblem({ status }: Pod): string | undefined {
+function startProblem({ status }: Pod): string | undefined {
   const scheduled = status?.conditions?.find(({ type }) => type === "PodScheduled");
   if (scheduled?.status === "False") return `no node can run its Pod: ${scheduled.message ?? ""}`;
   for (const { image, state } of status?.containerStatuses ?? []) {

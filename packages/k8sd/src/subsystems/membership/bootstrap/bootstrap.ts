@@ -6,7 +6,6 @@ import { readMachineNetwork } from "../../../core/host/machine-network.ts";
 import { readArgs } from "../../../core/host/services/read-args.ts";
 import { deferredRun } from "../../../core/operations/deferred.ts";
 import type { OperationRun } from "../../../core/operations/runner.ts";
-import { loadFirstAddons } from "../../addons/first-addons.ts";
 import { routeProtocol } from "../../network/routing/route-protocol.ts";
 import { planBootstrap } from "./plan.ts";
 import type { BootstrapOrder } from "./prepare.ts";
@@ -43,10 +42,9 @@ export function createBootstrap(deps: BootstrapStarterDeps): Bootstrap {
       nodeId: deps.nodeKey.id,
       now: deps.now(),
     });
-    const { addons, warnings } = await loadFirstAddons(order.config.addons ?? [], deps);
     const timeoutMs = order.timeoutMs === 0 ? maxBootstrapMs : order.timeoutMs;
-    return runner.start(planBootstrap(input, requestId, [...notes, ...warnings]), {
-      secret: { pki: secret, ...(addons.length > 0 && { addons }) },
+    return runner.start(planBootstrap(input, requestId, notes), {
+      secret: { pki: secret },
       timeoutMs: Math.min(timeoutMs, maxBootstrapMs),
     });
   }

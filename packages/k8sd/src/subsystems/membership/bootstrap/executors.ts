@@ -19,7 +19,6 @@ import { withPathsOf } from "../../../core/node/spec.ts";
 import { writeCertificates } from "../../../core/node/write-first-certificates.ts";
 import type { Executors, StepContext } from "../../../core/operations/plan.ts";
 import { keysWrite, onlyNewest, withNewKey } from "../../../core/secrets/encryption-keys.ts";
-import { storeFirstAddons } from "../../addons/first-addons.ts";
 import { cleanAfter } from "../../cleanup/remove-leftovers.ts";
 import { isTakenOver } from "../../cleanup/taken-over-files.ts";
 import { importImages } from "../../images/import-images.ts";
@@ -196,7 +195,6 @@ export function createBootstrapExecutors(deps: BootstrapDeps): Executors<Bootstr
           },
           context.signal,
         );
-        await storeFirstAddons(context.secret?.addons ?? [], datastore, deps, context.signal);
       },
       undo: async (_step, context) => {
         const input = context.input;

@@ -2,7 +2,6 @@ import { listenAddressOf } from "../../../core/ledger/member-addresses.ts";
 import { datastoreService, type LocalNode, serviceStages } from "../../../core/node/record.ts";
 import { operationType, type Plan } from "../../../core/operations/plan.ts";
 import type { SuppliedPki } from "../../../core/pki/supplied.ts";
-import type { FirstAddon } from "../../addons/first-addons.ts";
 
 export type BootstrapStep =
   | {
@@ -33,10 +32,9 @@ export type BootstrapStep =
   | { readonly kind: "open-listener"; readonly title: string; readonly args: { readonly address: string } }
   | { readonly kind: "commit-node"; readonly title: string; readonly args: null };
 
-/** Certificates, keys and add-ons that the user supplied. */
+/** Certificates and keys that the user supplied. */
 export interface BootstrapSecret {
   readonly pki: SuppliedPki;
-  readonly addons?: readonly FirstAddon[];
 }
 
 export const bootstrapOperation = operationType<BootstrapStep, LocalNode, BootstrapSecret>("bootstrap");
